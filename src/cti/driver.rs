@@ -2,7 +2,7 @@
 
 use lyncpin_proto::alert::Alert;
 use lyncpin_proto::csta::Service;
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::link::{LinkRequest, Received, InvokeId, Unreadable};
 use lyncpin_proto::machine::phone_book::NamedPhone;
 use lyncpin_proto::machine::whole_call::CallNews;
@@ -105,19 +105,19 @@ pub trait Driver: Send {
     fn connected(&mut self);
 
     /// Interprets received bytes, however the network has split them. After an error the connection is unusable.
-    fn received(&mut self, bytes: &[u8], now: Moment) -> Result<Vec<Output>, LinkBroken>;
+    fn received(&mut self, bytes: &[u8], now: Timestamp) -> Result<Vec<Output>, LinkBroken>;
 
     /// Encodes one of the link's own requests: log-in, heartbeat, log-out.
-    fn send_own(&mut self, request: LinkRequest, now: Moment) -> Result<Vec<Output>, EncodeError>;
+    fn send_own(&mut self, request: LinkRequest, now: Timestamp) -> Result<Vec<Output>, EncodeError>;
 
     /// Starts a service. If it returns an error, no part of the service may have been written.
-    fn send(&mut self, invoke_id: InvokeId, service: &Service, now: Moment) -> Result<Vec<Output>, EncodeError>;
+    fn send(&mut self, invoke_id: InvokeId, service: &Service, now: Timestamp) -> Result<Vec<Output>, EncodeError>;
 
     /// Gives up a service: a late answer is ignored, and its remaining requests are not written.
-    fn abandon(&mut self, invoke_id: InvokeId, now: Moment);
+    fn abandon(&mut self, invoke_id: InvokeId, now: Timestamp);
 
     /// Handles a request about people's statuses. Only contact centres have them.
-    fn send_to_centre(&mut self, request: CentreRequest, now: Moment) -> Vec<Output> {
+    fn send_to_centre(&mut self, request: CentreRequest, now: Timestamp) -> Vec<Output> {
         let _ = (request, now);
         Vec::new()
     }
@@ -165,7 +165,7 @@ pub trait Driver: Send {
         invoke_id: InvokeId,
         service: &Service,
         _extension: &str,
-        now: Moment,
+        now: Timestamp,
     ) -> Result<Vec<Output>, EncodeError> {
         self.send(invoke_id, service, now)
     }
@@ -174,12 +174,12 @@ pub trait Driver: Send {
     fn mark_parties(&mut self, is_ambiguous: IsAmbiguous);
 
     /// When to call `tick` next; `None`: this driver has no timers of its own.
-    fn deadline(&self) -> Option<Moment> {
+    fn deadline(&self) -> Option<Timestamp> {
         None
     }
 
     /// Called when the deadline is reached. The next deadline must be later than `now`.
-    fn tick(&mut self, now: Moment) -> Result<Vec<Output>, LinkBroken> {
+    fn tick(&mut self, now: Timestamp) -> Result<Vec<Output>, LinkBroken> {
         let _ = now;
         Ok(Vec::new())
     }

@@ -275,7 +275,7 @@ fn call_ids(event: &mut EventBody) -> Vec<String> {
 mod tests {
     use lyncpin_proto::config::{Cti, Secret};
     use lyncpin_proto::csta::{self, ConnectionId, ConnectionListItem, ED3, Payload, RedirectionRef};
-    use lyncpin_proto::id::Moment;
+    use lyncpin_proto::id::Timestamp;
 
     use super::*;
     use crate::Driver;
@@ -333,7 +333,7 @@ mod tests {
     /// The other party in the event that the driver makes of this one.
     fn reported_party(driver: &mut dyn Driver, body: EventBody) -> String {
         let document = csta::encode(&Payload::Event(Event { xref: "a".to_owned(), body }), ED3);
-        let outputs = driver.received(&frame::encode(9999, &document).unwrap(), Moment(0)).unwrap();
+        let outputs = driver.received(&frame::encode(9999, &document).unwrap(), Timestamp(0)).unwrap();
         let [Output::Received(Received::Event(event))] = &outputs[..] else { panic!("{outputs:?}") };
         ringing_party(&event.body).unwrap_or_else(|| first_party(&event.body).unwrap().device).to_owned()
     }

@@ -4,7 +4,7 @@ use std::sync::OnceLock;
 use std::sync::atomic::{AtomicI64, Ordering};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use time::UtcDateTime;
 use tokio::time::Instant;
 
@@ -13,7 +13,7 @@ static PAIR: OnceLock<Clock> = OnceLock::new();
 
 /// From now on, [`now_ms`] and [`Clock::start`] return the time that this process's voter keeps.
 pub fn use_pair_time() {
-    PAIR.get_or_init(|| Clock::starting_at(Moment(wall_ms())).adjustable());
+    PAIR.get_or_init(|| Clock::starting_at(Timestamp(wall_ms())).adjustable());
 }
 
 /// The wall clock's time since 1970. Unlike [`Clock`], it jumps if the clock is adjusted.
@@ -55,11 +55,11 @@ pub struct Clock {
 
 impl Clock {
     pub fn start() -> Self {
-        PAIR.get().copied().unwrap_or_else(|| Self::starting_at(Moment(wall_ms())))
+        PAIR.get().copied().unwrap_or_else(|| Self::starting_at(Timestamp(wall_ms())))
     }
 
     /// A clock that shows this time now.
-    pub fn starting_at(now: Moment) -> Self {
+    pub fn starting_at(now: Timestamp) -> Self {
         Self { origin: Instant::now(), origin_ms: now.0, adjustment_ms: None }
     }
 
@@ -84,13 +84,13 @@ impl Clock {
         Self { origin_ms: self.origin_ms + ms, ..self }
     }
 
-    pub fn now(&self) -> Moment {
-        Moment(self.unadjusted().0.saturating_add_signed(self.adjustment_ms()))
+    pub fn now(&self) -> Timestamp {
+        Timestamp(self.unadjusted().0.saturating_add_signed(self.adjustment_ms()))
     }
 
-    pub(crate) fn unadjusted(&self) -> Moment {
+    pub(crate) fn unadjusted(&self) -> Timestamp {
         let passed = Instant::now().saturating_duration_since(self.origin);
-        Moment(self.origin_ms.saturating_add(u64::try_from(passed.as_millis()).unwrap_or(u64::MAX)))
+        Timestamp(self.origin_ms.saturating_add(u64::try_from(passed.as_millis()).unwrap_or(u64::MAX)))
     }
 }
 

@@ -18,7 +18,7 @@ const MB: u64 = 1024 * 1024;
 /// A voter without users.
 const BASE_BYTES: u64 = 50 * MB;
 /// An entered user at a single node. A pair adds [`REPLICATED`].
-const ENTERED: Cost = Cost { person: 2_000, text_byte: 3 };
+const MANUAL: Cost = Cost { person: 2_000, text_byte: 3 };
 const REPLICATED: Cost = Cost { person: 400, text_byte: 0 };
 /// An entered user at a witness, which has only the record.
 const WITNESSED: Cost = Cost { person: 1_000, text_byte: 2 };
@@ -90,7 +90,7 @@ impl ListSize {
         if new + changed < WRITTEN_MIN {
             return None;
         }
-        let at_node = self.bytes(ENTERED) + others.map_or(0, |_| self.bytes(REPLICATED));
+        let at_node = self.bytes(MANUAL) + others.map_or(0, |_| self.bytes(REPLICATED));
         let exceeded = |MemoryLimit { voter, is_witness, bytes }: &MemoryLimit| {
             let of_users = if *is_witness { self.bytes(WITNESSED) } else { at_node };
             let needed = BASE_BYTES + of_users + changed as u64 * CHANGED_BYTES;

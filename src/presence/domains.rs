@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 
 use lyncpin_proto::config::{PresencePool, Diagnostic};
-use lyncpin_proto::machine::directory::{Directory, address_of_record};
+use lyncpin_proto::machine::directory::{UserIndex, address_of_record};
 
 /// More domains are counted, but not named.
 const NAMED_MAX: usize = 5;
 
 /// `None`: all users have a pool, or presence is not used.
-pub fn domains_without_pool(user_list: &Directory, pools: &[PresencePool]) -> Option<Diagnostic> {
+pub fn domains_without_pool(user_list: &UserIndex, pools: &[PresencePool]) -> Option<Diagnostic> {
     pools.first()?;
     let mut examples: BTreeMap<String, &str> = BTreeMap::new();
     for entry in user_list.iter() {

@@ -101,9 +101,9 @@ impl Presence {
         let Some(period) = seconds(self.config.presence.reload_s) else { std::future::pending::<!>().await };
         loop {
             sleep(period).await;
-            let rules = self.rules.clone();
+            let config = self.rules.clone();
             // Err: it has panicked. The former rules stay in force.
-            let _ = spawn_blocking(move || rules.look()).await;
+            let _ = spawn_blocking(move || config.look()).await;
         }
     }
 
@@ -163,7 +163,7 @@ impl Presence {
         let mut checked = Weak::new();
         let mut logged = None;
         loop {
-            let users = node.rules.load().directory.clone();
+            let users = node.session_config.load().user_index.clone();
             let pools = pools.to_vec();
             if !Weak::ptr_eq(&checked, &Arc::downgrade(&users)) {
                 checked = Arc::downgrade(&users);
@@ -199,7 +199,7 @@ fn setup(config: &Arc<Config>, node: &Arc<Node>, presence: &Presence, engine: Op
         rules: presence.rules.clone(),
         board: node.centre.clone(),
         centres,
-        directory: Box::new(move || listing.rules.load().directory.clone()),
+        user_index: Box::new(move || listing.session_config.load().user_index.clone()),
         send_to_centre: Box::new(move |system, request| {
             // Every link may report statuses. One that is up sets them.
             let is_for_all = request == CentreRequest::Follow;

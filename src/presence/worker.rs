@@ -18,7 +18,7 @@ use lyncpin_node::clock::Clock;
 use lyncpin_node::store::changes::Changes;
 use lyncpin_node::store::{CommitRefused, Records};
 use lyncpin_proto::config::PresencePool;
-use lyncpin_proto::machine::directory::Directory;
+use lyncpin_proto::machine::directory::UserIndex;
 use tokio::sync::mpsc::{Receiver, Sender, channel};
 use tokio::task::JoinSet;
 use tokio::time::{MissedTickBehavior, interval, sleep};
@@ -66,7 +66,7 @@ pub struct Setup {
     /// Phone systems that are contact centres. They track the calls of their phones.
     pub centres: BTreeSet<Option<Arc<str>>>,
     /// The present list of users.
-    pub directory: Box<dyn Fn() -> Arc<Directory>>,
+    pub user_index: Box<dyn Fn() -> Arc<UserIndex>>,
     pub send_to_centre: ToCentre,
     pub connect: ConnectPool,
     pub may_act: Box<dyn Fn() -> bool>,
@@ -123,7 +123,7 @@ struct Worker<'s> {
     setup: &'s Setup,
     changes: Changes,
     rules: Arc<Rules>,
-    directory: Arc<Directory>,
+    user_index: Arc<UserIndex>,
     /// The person of each phone of a contact centre.
     phones: BTreeMap<Phone, Arc<str>>,
     calls: Calls,
@@ -162,7 +162,7 @@ impl<'s> Worker<'s> {
             setup,
             changes,
             rules: setup.rules.current(),
-            directory: Arc::default(),
+            user_index: Arc::default(),
             phones: BTreeMap::new(),
             calls: Calls::default(),
             people: BTreeMap::new(),
@@ -347,13 +347,13 @@ impl<'s> Worker<'s> {
 
     fn tick(&mut self) {
         let rules = self.setup.rules.current();
-        let user_list = (self.setup.directory)();
+        let user_list = (self.setup.user_index)();
         let is_new = !Arc::ptr_eq(&rules, &self.rules);
         self.rules = rules;
         if is_new {
             self.check_statuses();
         }
-        if !Arc::ptr_eq(&user_list, &self.directory) {
+        if !Arc::ptr_eq(&user_list, &self.user_index) {
             self.read_user_list();
         }
         let now = self.setup.clock.now();
@@ -456,12 +456,12 @@ impl<'s> Worker<'s> {
 
     /// The list of users has changed, or is read for the first time.
     fn read_user_list(&mut self) {
-        self.directory = (self.setup.directory)();
+        self.user_index = (self.setup.user_index)();
         self.phones.clear();
         if self.setup.centres.is_empty() {
             return;
         }
-        for entry in self.directory.iter() {
+        for entry in self.user_index.iter() {
             let system: Option<Arc<str>> = entry.system.map(Arc::from);
             if self.setup.centres.contains(&system) {
                 self.phones.entry((system, entry.device.into())).or_insert_with(|| entry.sip.into());

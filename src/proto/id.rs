@@ -61,20 +61,20 @@ impl fmt::Debug for SessionId {
 /// A point in time in milliseconds since the Unix epoch. Deadlines in records are in the pair's time, so that they mean
 /// the same on the node that takes a record over.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub struct Moment(#[serde(serialize_with = "as_u128")] pub u64);
+pub struct Timestamp(#[serde(serialize_with = "as_u128")] pub u64);
 
 /// The JSON is that of any number. But no other member of a record has this type, so `store::rewrite` finds every time.
 fn as_u128<S: Serializer>(ms: &u64, serializer: S) -> Result<S::Ok, S::Error> {
     serializer.serialize_u128(u128::from(*ms))
 }
 
-impl Moment {
+impl Timestamp {
     pub fn after_ms(self, ms: u64) -> Self {
         Self(self.0.saturating_add(ms))
     }
 
     /// How long until `self`, seen from `now`; 0 when it has passed.
-    pub fn ms_from(self, now: Moment) -> u64 {
+    pub fn ms_from(self, now: Timestamp) -> u64 {
         self.0.saturating_sub(now.0)
     }
 }

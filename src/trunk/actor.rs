@@ -12,7 +12,7 @@ use lyncpin_node::actor::{record, router};
 use lyncpin_node::store::settle::Expected;
 use lyncpin_node::store::{Claims, CommitRefused, try_catch_up};
 use lyncpin_node::supervision::child::SupervisorCommand;
-use lyncpin_proto::id::{Moment, SessionId};
+use lyncpin_proto::id::{Timestamp, SessionId};
 use lyncpin_proto::machine::input::FlowId;
 use lyncpin_proto::machine::transaction::fingerprint;
 use lyncpin_proto::sip::Message;
@@ -57,11 +57,11 @@ pub(super) struct CallActor {
     version: u64,
     counted: Counted,
     start: Option<Start>,
-    timer: Option<(Moment, SpawnHandle)>,
+    timer: Option<(Timestamp, SpawnHandle)>,
     /// The flow of the last message from Lync, and from the phone system.
     last_flows: [FlowId; 2],
     /// When a closed connection last made the call resume.
-    resumed_at: Moment,
+    resumed_at: Timestamp,
     is_resume_due: bool,
     in_flight: InFlight,
     desk_calls: DeskCalls,
@@ -104,7 +104,7 @@ impl CallActor {
             start: Some(start),
             timer: None,
             last_flows: [FlowId::GONE; 2],
-            resumed_at: Moment::default(),
+            resumed_at: Timestamp::default(),
             is_resume_due: false,
             in_flight: InFlight::default(),
             desk_calls: DeskCalls::default(),

@@ -58,13 +58,13 @@ fn ringing_entries(trunk: &Trunk, parties: &AnsweredInLync) -> Vec<PhoneCall> {
         return entries;
     }
     let link = config.peer(&parties.peer).and_then(|peer| peer.link.as_deref()).unwrap_or(&parties.peer);
-    let rules = trunk.node.rules.load_full();
-    let numbers = rules.numbers(link);
-    let Some(device) = rules.directory.device_of_number(&parties.called, numbers.system) else { return entries };
+    let session_config = trunk.node.session_config.load_full();
+    let numbers = session_config.numbers(link);
+    let Some(device) = session_config.user_index.device_of_number(&parties.called, numbers.system) else { return entries };
     let line = numbers.shown(device);
     let caller = if parties.caller.is_empty() { String::new() } else { numbers.shown(&parties.caller) };
     let feed = &trunk.node.call_feed;
-    for user in rules.directory.entries_of_device(device, numbers.system) {
+    for user in session_config.user_index.entries_of_device(device, numbers.system) {
         for entry in feed.open_of(user.sip) {
             let is_at_phone = entry.line == line || entry.line == user.line;
             if is_at_phone && is_same_number(&entry.number, &caller) && feed.is_ringing(&entry) {

@@ -128,7 +128,7 @@ impl Trunk {
     ) -> Arc<Self> {
         let tcp = options.tcp.clone();
         let tls = options.tls.clone();
-        let settings = Settings { trunk: options.config.clone(), rules: node.rules.load_full(), tcp, tls };
+        let settings = Settings { trunk: options.config.clone(), session_config: node.session_config.load_full(), tcp, tls };
         let trunk = Arc::new_cyclic(|trunk| Self {
             node: node.clone(),
             settings: ArcSwap::from_pointee(settings),
@@ -155,11 +155,11 @@ impl Trunk {
     /// The settings with the node's present rules: user list and dial plan.
     fn settings(&self) -> Arc<Settings> {
         let settings = self.settings.load_full();
-        let rules = self.node.rules.load_full();
-        if Arc::ptr_eq(&settings.rules, &rules) {
+        let config = self.node.session_config.load_full();
+        if Arc::ptr_eq(&settings.session_config, &config) {
             return settings;
         }
-        let settings = Arc::new(Settings { rules, ..Settings::clone(&settings) });
+        let settings = Arc::new(Settings { session_config: config, ..Settings::clone(&settings) });
         self.settings.store(settings.clone());
         settings
     }

@@ -10,14 +10,14 @@ use super::records::{Bucket, Outline, OutlineOfBucket, bucket_key, prefix};
 impl UserList {
     /// False: the list has this account at another address, or another account at this one. Reads one record.
     ///
-    /// `account`: an objectGUID. An account that is not listed may have an entered user or one of the users file.
+    /// `account`: an objectGUID. An account that is not listed may have a manual user or one of the users file.
     pub fn may_be_address_of(&self, user: &str, account: &str) -> bool {
         let Ok(listed) = self.accounts_in(&bucket_key(Source::ActiveDirectory, account)) else { return false };
         match listed.into_iter().find(|listed| listed.id == account) {
             Some(listed) => user_hash(&listed.appearance.sip) == user_hash(user),
             None => {
                 let in_use = self.in_use();
-                let mut entries = in_use.directory.appearances_of(user);
+                let mut entries = in_use.user_index.appearances_of(user);
                 entries.all(|entry| in_use.source_of(&entry) != Source::ActiveDirectory)
             }
         }

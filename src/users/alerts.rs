@@ -6,24 +6,24 @@ use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::machine::refusal::Refusal;
 use lyncpin_proto::text::plural::counted;
 
-use super::files::DirectoryWatch;
+use super::files::UsersFileWatch;
 use crate::UserList;
 
-pub(crate) fn users_file_alert(users_file: &DirectoryWatch) -> Option<Alert> {
+pub(crate) fn users_file_alert(users_file: &UsersFileWatch) -> Option<Alert> {
     let count = users_file.list().count;
     let message = format!("the users file is rejected, the last good one with {} stays in use", counted(count, "user"));
     file_alert(AlertKind::UsersFile, &message, &users_file.diagnostics())
         .or_else(|| file_alert(AlertKind::UsersFile, "the users file applies in part", users_file.skipped().as_slice()))
 }
 
-pub(super) fn users_view(users_file: &DirectoryWatch, users: &UserList) -> UsersView {
+pub(super) fn users_view(users_file: &UsersFileWatch, users: &UserList) -> UsersView {
     let local_list = users_file.list();
     let in_use = users.in_use();
     let text = |digest: u64| format!("{digest:016x}");
     let counts = users.uses_own_file();
     let file =
         UsersFileView { count: local_list.count, digest: text(local_list.digest), is_new: local_list.is_new, counts };
-    UsersView { count: in_use.directory.len(), digest: text(in_use.digest), is_new: in_use.is_new(), file: Some(file) }
+    UsersView { count: in_use.user_index.len(), digest: text(in_use.digest), is_new: in_use.is_new(), file: Some(file) }
 }
 
 /// "node1 has 41 users, node2 has 40 users", if two nodes have different lists. A list that has just changed is

@@ -13,11 +13,11 @@ use lyncpin_proto::machine::user_list::merge::{CONFLICTS_MAX, Conflict, SourceEn
 use lyncpin_proto::machine::user_list::{ListedUser, Source};
 
 use super::file_source::{LocalFile, source_users, source_users_of};
-use super::files::{Directory, digest};
+use super::files::{UserIndex, digest};
 use super::index::Index;
 use super::list::{InUse, UserList};
 use super::records::{
-    Bucket, ENTERED, EnteredUser, Head, OutlineOfBucket, OutlineOfUser, SourceUser, head_key, prefix,
+    Bucket, MANUAL, ManualUser, Head, OutlineOfBucket, OutlineOfUser, SourceUser, head_key, prefix,
 };
 use super::source_rows::{self, SourceRow};
 use super::waiting::{self, Mask, CONFLICTS};
@@ -83,7 +83,7 @@ impl UserList {
         let node_file = self.local_file();
         let local_file_counts = self.counts(&node_file);
         let store = self.records().store();
-        let mut records = [store.scan(ENTERED), store.scan(&prefix(Source::ActiveDirectory))].concat();
+        let mut records = [store.scan(MANUAL), store.scan(&prefix(Source::ActiveDirectory))].concat();
         let has_others = !records.is_empty();
         if !local_file_counts {
             records.extend(store.scan(&prefix(Source::File)));
@@ -104,7 +104,7 @@ impl UserList {
         let mut index = self.index.lock();
         if local_file_counts && !has_others && basis.mask.is_empty() {
             index.clear();
-            let user_list = node_file.users.directory;
+            let user_list = node_file.users.user_index;
             let counts = BTreeMap::from([(Source::File, user_list.len())]);
             return Some(InUse::new(user_list, counts, basis));
         }
@@ -146,7 +146,7 @@ impl UserList {
         for entry in &merged.entries {
             *counts.entry(entry.source).or_default() += 1;
         }
-        match Directory::placed(merged.entries.into_iter().map(|entry| (entry.place(), entry.appearance))) {
+        match UserIndex::placed(merged.entries.into_iter().map(|entry| (entry.place(), entry.appearance))) {
             Ok(user_list) => {
                 let conflicts = merged.conflicts;
                 let conflicts_count = merged.conflicts_count;
@@ -206,7 +206,7 @@ impl UserList {
         // The digest is a sum over the entries, so it can be corrected like the counts.
         let mut counts = previous.counts.clone();
         let mut sum = previous.digest;
-        for (place, entry) in users.iter().flat_map(|user| previous.directory.entries_of(*user)) {
+        for (place, entry) in users.iter().flat_map(|user| previous.user_index.entries_of(*user)) {
             let count = counts.entry(Source::of_place(place)).or_default();
             *count = count.saturating_sub(1);
             sum = sum.wrapping_sub(digest(std::iter::once(entry)));
@@ -218,7 +218,7 @@ impl UserList {
         counts.retain(|_, count| *count > 0);
 
         let entries = merged.entries.into_iter().map(|entry| (entry.place(), entry.appearance)).collect();
-        let user_list = Arc::new(previous.directory.patched(&users, entries)?);
+        let user_list = Arc::new(previous.user_index.patched(&users, entries)?);
         let retained = previous.conflicts.iter().filter(|conflict| !users.contains(&conflict.user)).cloned();
         let mut conflicts: Vec<Conflict> = retained.chain(merged.conflicts).collect();
         conflicts.sort_by(|one, other| (one.source, &one.id).cmp(&(other.source, &other.id)));
@@ -226,7 +226,7 @@ impl UserList {
         let basis = Basis::default();
         conflicts.truncate(CONFLICTS_MAX);
         Some(InUse {
-            directory: user_list,
+            user_index: user_list,
             digest: sum,
             counts,
             conflicts,
@@ -245,12 +245,12 @@ impl UserList {
     /// The entries of a record, as far as a sign-in needs them. An unreadable record costs its own users only.
     fn entries_in(&self, record: &Record) -> Vec<SourceEntry> {
         let source = match &*record.key {
-            key if key.starts_with(ENTERED) => Source::Entered,
+            key if key.starts_with(MANUAL) => Source::Manual,
             key if key.starts_with(&prefix(Source::File)) => Source::File,
             _ => Source::ActiveDirectory,
         };
         let users = match source {
-            Source::Entered => part_of::<EnteredUser, OutlineOfUser>(record).map(|entered| vec![entered]),
+            Source::Manual => part_of::<ManualUser, OutlineOfUser>(record).map(|manual| vec![manual]),
             _ => part_of::<Bucket, OutlineOfBucket>(record).map(|bucket| bucket.users),
         };
         let users = users.inspect_err(log_unreadable).unwrap_or_default();

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use lyncpin_node::store::RecordBody;
 use lyncpin_node::store::contents::Contents;
-use lyncpin_node::store::kinds::{ENTERED_CONTACTS, RecordType};
+use lyncpin_node::store::kinds::{MANUAL_CONTACTS, RecordType};
 use lyncpin_proto::machine::directory::USERS_MAX;
 use lyncpin_proto::machine::phone_book::Contact;
 use serde::{Deserialize, Serialize};
@@ -65,7 +65,7 @@ impl UserList {
     /// The records of the contacts from all sources.
     pub(super) fn stored_contacts(&self) -> Contents {
         let records =
-            [CONTACTS, CONTACTS_FILE, ENTERED_CONTACTS].map(|prefix| self.records().store().scan(prefix)).concat();
+            [CONTACTS, CONTACTS_FILE, MANUAL_CONTACTS].map(|prefix| self.records().store().scan(prefix)).concat();
         Contents::of(&records)
     }
 

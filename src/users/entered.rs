@@ -14,7 +14,7 @@ use lyncpin_proto::machine::user_list::{ListedUser, Source};
 
 use super::files::{is_generated, unlinked_system, unused_address};
 use super::identity::Description;
-use super::records::{ENTERED, EnteredUser, OutlineOfUser, entered_key, stable_hash};
+use super::records::{MANUAL, ManualUser, OutlineOfUser, manual_key, stable_hash};
 use super::{Difference, FaultyUser, UserList, UserRefused, source_rows};
 
 pub const ID_BYTES_MAX: usize = 200;
@@ -61,7 +61,7 @@ impl ImportPlan {
         check_users(&users)?;
 
         let mut owners = BTreeMap::new();
-        for stored in records.load_partial::<EnteredUser, OutlineOfUser>(ENTERED) {
+        for stored in records.load_partial::<ManualUser, OutlineOfUser>(MANUAL) {
             let user = stored?.value.user;
             owners.insert(user.id, user_hash(&user.appearance.sip));
         }
@@ -73,8 +73,8 @@ impl ImportPlan {
         let mut to_remove = Vec::new();
         let mut done = Imported { added: users.len(), ..Imported::default() };
         let mut others = 0;
-        for stored in records.load_all::<EnteredUser>(ENTERED) {
-            let Loaded { key, value: EnteredUser { user: stored, employee_id, .. }, .. } = stored?;
+        for stored in records.load_all::<ManualUser>(MANUAL) {
+            let Loaded { key, value: ManualUser { user: stored, employee_id, .. }, .. } = stored?;
             match users.binary_search_by(|user| user.id.cmp(&stored.id)) {
                 Ok(at) => {
                     is_same[at] = users[at] == stored && employee_id_after(ids, &stored, &employee_id) == employee_id;
@@ -104,7 +104,7 @@ impl UserList {
         if let Some(fault) = fault_of(&user) {
             return Err(UserRefused::Faulty(vec![FaultyUser { row: 1, sip: user.appearance.sip, fault }]));
         }
-        if expected == 0 && self.records().store().scan(ENTERED).len() >= USERS_MAX {
+        if expected == 0 && self.records().store().scan(MANUAL).len() >= USERS_MAX {
             return Err(UserRefused::TooMany);
         }
         if expected != 0 && self.is_typed_over(&user, expected).await? {
@@ -126,7 +126,7 @@ impl UserList {
     async fn save_as(&self, user: &ListedUser, expected: u64) -> Result<(), UserRefused> {
         check_id(&user.id)?;
         let overrides = self.has_other_source(user);
-        let decide = |stored: Option<&EnteredUser>| match stored {
+        let decide = |stored: Option<&ManualUser>| match stored {
             Some(stored) if stored.user == *user => Ok(Edit::Keep),
             Some(stored) if stored.revision == expected => {
                 let mut entry = self.entry(user.clone(), Some(stored));
@@ -136,11 +136,11 @@ impl UserList {
             Some(stored) if expected == 0 => Err(exists(stored)),
             Some(stored) => Err(changed(stored, user)),
             None if expected == 0 => {
-                Ok(Edit::Put(EnteredUser { is_exception: Some(overrides), ..self.entry(user.clone(), None) }))
+                Ok(Edit::Put(ManualUser { is_exception: Some(overrides), ..self.entry(user.clone(), None) }))
             }
             None => Err(UserRefused::Removed),
         };
-        let key = entered_key(&user.id).into();
+        let key = manual_key(&user.id).into();
         if expected != 0 {
             self.note_replaced([(&key, Some(user))]).await?;
         }
@@ -151,49 +151,49 @@ impl UserList {
     async fn is_typed_over(&self, user: &ListedUser, expected: u64) -> Result<bool, UserRefused> {
         check_id(&user.id)?;
         self.records().store().catch_up().await.map_err(CommitRefused::from)?;
-        let Some(stored) = self.records().load::<EnteredUser>(&entered_key(&user.id))? else { return Ok(false) };
+        let Some(stored) = self.records().load::<ManualUser>(&manual_key(&user.id))? else { return Ok(false) };
         Ok(stored.value.revision == expected
             && Description::from(&stored.value.user).is_another_person_by_name(&user.into()))
     }
 
     /// Removes an entry and adds the successor's in one commit. An entry's id identifies its person, so it is not passed on.
     async fn replace_by_successor(&self, mut user: ListedUser, expected: u64) -> Result<(), UserRefused> {
-        let former_key: Arc<str> = entered_key(&user.id).into();
-        let former = self.records().load::<EnteredUser>(&former_key)?.ok_or(UserRefused::Removed)?.value;
+        let former_key: Arc<str> = manual_key(&user.id).into();
+        let former = self.records().load::<ManualUser>(&former_key)?.ok_or(UserRefused::Removed)?.value;
         // The former person's further phones have this address too.
         if is_generated(&user.appearance.sip) && user.appearance.sip == former.user.appearance.sip {
             user.appearance.sip = unused_address(&user.person.name, &user.appearance, &mut BTreeSet::new());
         }
         let mut count = 0;
-        while self.records().store().read(&entered_key(&user.id)).is_some() {
+        while self.records().store().read(&manual_key(&user.id)).is_some() {
             count += 1;
             user.id = nth_id(&user.appearance.sip, count);
         }
 
         self.note_replaced([(&former_key, Some(&user))]).await?;
-        let decide = |key: &str, stored: Option<&EnteredUser>| match (*key == *former_key, stored) {
+        let decide = |key: &str, stored: Option<&ManualUser>| match (*key == *former_key, stored) {
             (true, Some(stored)) if stored.revision == expected => Ok(Edit::Remove),
             (true, Some(stored)) => Err(changed(stored, &user)),
             (true, None) => Err(UserRefused::Removed),
             (false, Some(stored)) => Err(exists(stored)),
             (false, None) => {
-                Ok(Edit::Put(EnteredUser { is_exception: former.is_exception, ..self.entry(user.clone(), None) }))
+                Ok(Edit::Put(ManualUser { is_exception: former.is_exception, ..self.entry(user.clone(), None) }))
             }
         };
-        let keys: [Arc<str>; 2] = [former_key.clone(), entered_key(&user.id).into()];
+        let keys: [Arc<str>; 2] = [former_key.clone(), manual_key(&user.id).into()];
         Ok(self.records().edit_all(&keys, decide).await?)
     }
 
     /// Whether the users file or Active Directory applies to this user now.
     fn has_other_source(&self, user: &ListedUser) -> bool {
         let in_use = self.in_use();
-        in_use.directory.appearances_of(&user.appearance.sip).any(|row| in_use.source_of(&row) != Source::Entered)
+        in_use.user_index.appearances_of(&user.appearance.sip).any(|row| in_use.source_of(&row) != Source::Manual)
     }
 
     /// Removes an entry. Removing it twice is no error.
     pub(crate) async fn remove(&self, id: &str, expected: u64) -> Result<(), UserRefused> {
         check_id(id)?;
-        let decide = |stored: Option<&EnteredUser>| match stored {
+        let decide = |stored: Option<&ManualUser>| match stored {
             Some(stored) if stored.revision != expected => {
                 let node = stored.node.clone();
                 let appearance = stored.user.appearance.clone();
@@ -201,7 +201,7 @@ impl UserList {
             }
             _ => Ok(Edit::Remove),
         };
-        let key = entered_key(id).into();
+        let key = manual_key(id).into();
         self.note_replaced([(&key, None)]).await?;
         Ok(self.records().edit(&key, decide).await?)
     }
@@ -220,7 +220,7 @@ impl UserList {
         let ImportPlan { mut to_write, to_remove, done } =
             planning.await.map_err(|_| CommitRefused::from(CommitError::Closed))??;
 
-        let keys: Vec<Arc<str>> = to_write.iter().map(|user| entered_key(&user.id).into()).collect();
+        let keys: Vec<Arc<str>> = to_write.iter().map(|user| manual_key(&user.id).into()).collect();
         let removals = to_remove.iter().map(|key| (key, None));
         self.note_replaced(keys.iter().zip(to_write.iter().map(Some)).chain(removals).collect::<Vec<_>>()).await?;
         drop(keys);
@@ -232,9 +232,9 @@ impl UserList {
             let some = to_write.split_off(to_write.len().saturating_sub(PART));
             to_write.shrink_to_fit();
             let some: BTreeMap<Arc<str>, ListedUser> =
-                some.into_iter().map(|user| (entered_key(&user.id).into(), user)).collect();
-            let decide = |key: &str, stored: Option<&EnteredUser>| {
-                let mut entry = EnteredUser { is_imported: true, ..self.entry(some[key].clone(), stored) };
+                some.into_iter().map(|user| (manual_key(&user.id).into(), user)).collect();
+            let decide = |key: &str, stored: Option<&ManualUser>| {
+                let mut entry = ManualUser { is_imported: true, ..self.entry(some[key].clone(), stored) };
                 entry.employee_id = employee_id_after(&ids, &entry.user, &entry.employee_id);
                 if self.has_other_source(&entry.user) {
                     entry.is_exception = None;
@@ -246,26 +246,26 @@ impl UserList {
             };
             self.edit_many(&some.keys().cloned().collect::<Vec<_>>(), BATCH, decide).await?;
         }
-        self.edit_many(&to_remove, BATCH, |_, _: Option<&EnteredUser>| Edit::Remove).await?;
+        self.edit_many(&to_remove, BATCH, |_, _: Option<&ManualUser>| Edit::Remove).await?;
         Ok(done)
     }
 
-    /// The address of an entered user.
+    /// The address of a manual user.
     pub fn address_of_entry(&self, id: &str) -> Option<Address> {
-        let Ok(Some(stored)) = self.records().load::<EnteredUser>(&entered_key(id)) else { return None };
+        let Ok(Some(stored)) = self.records().load::<ManualUser>(&manual_key(id)) else { return None };
         Some(Address::of(&stored.value.user.appearance.sip))
     }
 
     /// The generated addresses of the people who have a name, one phone of their own, and no mail address. A row with
     /// that name and phone changes nothing else. It reads every entry: call it on a thread that serves no session.
-    pub fn entered_without_address(&self) -> BTreeSet<String> {
+    pub fn manual_without_address(&self) -> BTreeSet<String> {
         let in_use = self.in_use();
         let has_own_phone = |entry: &Appearance| {
             let system = self.config.system_named(entry.system.as_deref());
-            in_use.directory.appearances_of(&entry.sip).count() == 1
-                && in_use.directory.entries_of_device(&entry.device, system.as_deref()).count() == 1
+            in_use.user_index.appearances_of(&entry.sip).count() == 1
+                && in_use.user_index.entries_of_device(&entry.device, system.as_deref()).count() == 1
         };
-        let users = source_rows::entered(self).map(|entry| entry.user);
+        let users = source_rows::manual_rows(self).map(|entry| entry.user);
         let users = users.filter(|ListedUser { appearance, person, .. }| {
             is_generated(&appearance.sip)
                 && !person.name.is_empty()
@@ -281,8 +281,8 @@ impl UserList {
     }
 
     /// A revision is a time, so that an entry that was removed and added again gets a new one.
-    pub(super) fn entry(&self, user: ListedUser, previous: Option<&EnteredUser>) -> EnteredUser {
-        EnteredUser {
+    pub(super) fn entry(&self, user: ListedUser, previous: Option<&ManualUser>) -> ManualUser {
+        ManualUser {
             user,
             revision: self.now_ms().max(previous.map_or(0, |previous| previous.revision) + 1),
             node: self.node().to_owned(),
@@ -300,7 +300,7 @@ impl UserList {
         loop {
             n += 1;
             let id = nth_id(&new.sip, n);
-            let Some(stored) = self.records().load::<EnteredUser>(&entered_key(&id))? else { return Ok(id) };
+            let Some(stored) = self.records().load::<ManualUser>(&manual_key(&id))? else { return Ok(id) };
             let existing = &stored.value.user.appearance;
             // An entry whose address was changed keeps its id, so another user may have it.
             if user_of(&existing.sip) != user_of(&new.sip) {
@@ -316,13 +316,13 @@ impl UserList {
     }
 }
 
-fn exists(stored: &EnteredUser) -> UserRefused {
+fn exists(stored: &ManualUser) -> UserRefused {
     let node = stored.node.clone();
     let appearance = stored.user.appearance.clone();
     UserRefused::Exists { node, line: appearance.line, device: appearance.device }
 }
 
-fn changed(stored: &EnteredUser, sent: &ListedUser) -> UserRefused {
+fn changed(stored: &ManualUser, sent: &ListedUser) -> UserRefused {
     UserRefused::Changed { node: stored.node.clone(), differences: Difference::between(&stored.user, sent) }
 }
 

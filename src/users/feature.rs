@@ -15,7 +15,7 @@ use lyncpin_proto::alert::Alert;
 use lyncpin_proto::config::{Config, Diagnostic};
 use lyncpin_proto::lync_presence::LyncPresence;
 use lyncpin_proto::machine::dial_plan::DialPlan;
-use lyncpin_proto::machine::rules::Rules;
+use lyncpin_proto::machine::rules::SessionConfig;
 use lyncpin_proto::text::plural::counted;
 use tokio::time::{sleep, timeout};
 use tracing::{error, info, warn};
@@ -23,8 +23,8 @@ use tracing::{error, info, warn};
 use super::active_directory::poll;
 use super::alerts::{users_file_alert, users_view};
 use super::contacts_poll::Contacts;
-use super::files::{DirectoryWatch, Reload};
-use super::identity::PeopleRegister;
+use super::files::{UsersFileWatch, Reload};
+use super::identity::RegistryAccess;
 use super::phone_states::PhoneStates;
 use super::requests::source_alerts;
 use crate::{FileRead, UserList};
@@ -38,13 +38,13 @@ pub(crate) type Presences = Box<dyn Fn(&Records) -> BTreeMap<Arc<str>, LyncPrese
 /// The feature that holds a node's user list, its sources, and the states of the users' phones.
 pub struct Users {
     pub list: Arc<UserList>,
-    pub file: Arc<DirectoryWatch>,
+    pub file: Arc<UsersFileWatch>,
     pub states: Arc<PhoneStates>,
     pub(super) presences: Presences,
     pub node: Arc<Node>,
     pub config: Arc<Config>,
-    /// It is set afterwards, because the register is built on this feature.
-    pub register: OnceLock<Arc<dyn PeopleRegister>>,
+    /// It is set afterwards, because the registry is built on this feature.
+    pub registry: OnceLock<Arc<dyn RegistryAccess>>,
     contacts: Arc<Contacts>,
     pub(super) alerts: Arc<Alerts>,
 }
@@ -76,35 +76,35 @@ impl Feature for Users {
 }
 
 impl Users {
-    pub fn new(context: &Context<'_>, list: Arc<UserList>, file: Arc<DirectoryWatch>, presences: Presences) -> Self {
+    pub fn new(context: &Context<'_>, list: Arc<UserList>, file: Arc<UsersFileWatch>, presences: Presences) -> Self {
         let Context { config, node, alerts, .. } = *context;
-        list.dial_plan.get_or_init(|| node.rules.load().dial_plan.clone());
+        list.dial_plan.get_or_init(|| node.session_config.load().dial_plan.clone());
         Self {
-            contacts: Contacts::new(config, node.rules.load().dial_plan.clone(), list.clone(), alerts.clone()),
+            contacts: Contacts::new(config, node.session_config.load().dial_plan.clone(), list.clone(), alerts.clone()),
             list,
             file,
             states: Arc::default(),
             presences,
-            register: OnceLock::new(),
+            registry: OnceLock::new(),
             node: node.clone(),
             config: Arc::new(config.clone()),
             alerts: alerts.clone(),
         }
     }
 
-    pub(crate) fn register(&self) -> &dyn PeopleRegister {
-        &**self.register.get().expect("it is set before the node serves a request")
+    pub(crate) fn register(&self) -> &dyn RegistryAccess {
+        &**self.registry.get().expect("it is set before the node serves a request")
     }
 
     pub(crate) fn dial_plan(&self) -> Arc<DialPlan> {
-        self.node.rules.load().dial_plan.clone()
+        self.node.session_config.load().dial_plan.clone()
     }
 
     /// From now on users sign in with the present list.
     pub fn use_list(&self) {
-        self.node.rules.rcu(|rules| match self.list.in_use().directory.clone() {
-            same if Arc::ptr_eq(&same, &rules.directory) => rules.clone(),
-            list => Arc::new(Rules { directory: list, ..(**rules).clone() }),
+        self.node.session_config.rcu(|config| match self.list.in_use().user_index.clone() {
+            same if Arc::ptr_eq(&same, &config.user_index) => config.clone(),
+            list => Arc::new(SessionConfig { user_index: list, ..(**config).clone() }),
         });
     }
 
@@ -130,7 +130,7 @@ impl Users {
 
     /// Reads the users file and the contacts file now. Returns what they contain, such as `41 users`.
     pub async fn reload(&self) -> Result<Vec<String>, ApiError> {
-        let outcome = self.read_file(DirectoryWatch::reload).await?;
+        let outcome = self.read_file(UsersFileWatch::reload).await?;
         let users = match &outcome {
             Reload::Kept { diagnostics } => Err(ReloadError::rejected("users", diagnostics)),
             Reload::Settling => Err(ReloadError::BeingWritten),
@@ -172,13 +172,13 @@ impl Users {
         loop {
             sleep(period).await;
             // Err: the read has panicked. The previous users stay in use.
-            if let Ok(outcome) = self.read_file(DirectoryWatch::look).await {
+            if let Ok(outcome) = self.read_file(UsersFileWatch::look).await {
                 self.apply(outcome).await;
             }
         }
     }
 
-    async fn read_file(&self, read: fn(&DirectoryWatch) -> Reload) -> Result<Reload, ApiError> {
+    async fn read_file(&self, read: fn(&UsersFileWatch) -> Reload) -> Result<Reload, ApiError> {
         let file = self.file.clone();
         let shared = self.list.users_of_newer_file();
         let reading = spawn_blocking(move || {
@@ -195,14 +195,14 @@ impl Users {
                 for warning in &warnings {
                     warn!("{warning}");
                 }
-                if let Some(register) = self.register.get() {
+                if let Some(registry) = self.registry.get() {
                     // An account or a call of the last moments belongs to a row of the old file. Err: there is no quorum.
-                    let _ = timeout(CATCH_UP_TIMEOUT, register.update()).await;
+                    let _ = timeout(CATCH_UP_TIMEOUT, registry.update()).await;
                 }
                 self.list.take_file(self.file.users(), FileRead::WhileRunning).await;
-                if let Some(register) = self.register.get() {
+                if let Some(registry) = self.registry.get() {
                     // It masks the rows that are held back. Err: the regular review does so.
-                    let _ = timeout(CATCH_UP_TIMEOUT, register.update()).await;
+                    let _ = timeout(CATCH_UP_TIMEOUT, registry.update()).await;
                 }
                 self.use_list();
                 info!(users, "users reloaded");

@@ -49,7 +49,7 @@ impl LocalFile {
     pub fn new(users: FileUsers) -> Self {
         Self {
             digest: users.digest(),
-            entries_digest: digest(users.directory.iter()),
+            entries_digest: digest(users.user_index.iter()),
             users,
             read_before_as: None,
             replaces: None,
@@ -67,7 +67,7 @@ impl LocalFile {
         let adds_names = self.digest != self.entries_digest && head.digest == self.entries_digest;
         // A new machine has no copy by which it could hold back a file that loses most users.
         let is_unconfirmed = matches!(read, FileRead::AtStart { modified_ms: Some(_) })
-            && Loss::detect_in_users_file(head.count, self.users.directory.len()).is_some();
+            && Loss::detect_in_users_file(head.count, self.users.user_index.len()).is_some();
         let is_read_again = self.read_before_as == Some(head.digest);
         adds_names || is_read_again || (is_newest(head, node, self.digest, read) && !is_unconfirmed)
     }
@@ -175,7 +175,7 @@ impl UserList {
                 next.former.retain(|previous| *previous != file.digest);
                 next.former.drain(..next.former.len().saturating_sub(PREVIOUS_MAX));
                 next.digest = file.digest;
-                next.count = file.users.directory.len();
+                next.count = file.users.user_index.len();
                 next.is_whole = false;
                 next.node = self.node().to_owned();
                 next.read_at_ms = self.now_ms();
@@ -211,8 +211,8 @@ pub(super) fn source_users(users: FileUsers) -> impl Iterator<Item = SourceUser>
         *count - 1
     };
     // One entry at a time: all of them together take several times the memory of the user list.
-    (0..users.directory.len()).map(move |row| {
-        let appearance = Appearance::from(users.directory.view(row as u32));
+    (0..users.user_index.len()).map(move |row| {
+        let appearance = Appearance::from(users.user_index.view(row as u32));
         let n = next(&mut of_user, user_hash(&appearance.sip).unwrap_or_default());
         let id = nth_id(&appearance.sip, n as usize);
         let rank = next(&mut of_device, stable_hash(&appearance.device.to_ascii_lowercase()));
@@ -226,7 +226,7 @@ pub(super) fn source_users(users: FileUsers) -> impl Iterator<Item = SourceUser>
 
 /// The entries of a users file for some users only ([`lyncpin_proto::machine::directory::user_hash`]), without their names.
 pub(super) fn source_users_of(file: &FileUsers, users: &BTreeSet<u64>) -> Vec<SourceUser> {
-    let of_user = |user: &u64| file.directory.ranked_entries_of(*user).into_iter().enumerate();
+    let of_user = |user: &u64| file.user_index.ranked_entries_of(*user).into_iter().enumerate();
     let one = |(n, (rank, entry)): (usize, (usize, AppearanceRef<'_>))| {
         let id = nth_id(entry.sip, n);
         let appearance = Appearance::from(entry);
@@ -249,7 +249,7 @@ fn nth_id(sip: &str, n: usize) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::files::Directory;
+    use crate::files::UserIndex;
 
     #[test]
     fn the_newest_file_counts_and_an_old_one_at_a_start_does_not() {
@@ -270,7 +270,7 @@ mod tests {
     fn entries_keep_their_ids_when_line_and_phone_change() {
         let entry = |sip: &str, device: &str| Appearance::new(sip, "tel:+14255550101", device);
         let of =
-            |entries: Vec<Appearance>| Vec::from_iter(source_users(Arc::new(Directory::new(entries).unwrap()).into()));
+            |entries: Vec<Appearance>| Vec::from_iter(source_users(Arc::new(UserIndex::new(entries).unwrap()).into()));
         let users = of(vec![
             entry("sip:Alice@contoso.com", "5101"),
             entry("sip:alice@contoso.com", "5102"),
@@ -279,7 +279,7 @@ mod tests {
         let seen: Vec<(&str, u32)> = users.iter().map(|one| (one.user.id.as_str(), one.rank)).collect();
         assert_eq!(seen, [("file:alice@contoso.com", 0), ("file:alice@contoso.com#2", 0), ("file:bob@contoso.com", 1)]);
         let hash = |name: &str| lyncpin_proto::machine::directory::user_hash(&format!("{name}@contoso.com")).unwrap();
-        let file = Arc::new(Directory::new(users.iter().map(|one| one.user.appearance.clone())).unwrap()).into();
+        let file = Arc::new(UserIndex::new(users.iter().map(|one| one.user.appearance.clone())).unwrap()).into();
         let mut some = source_users_of(&file, &["bob", "alice", "carol"].map(hash).into());
         some.sort_by(|one, other| one.user.id.cmp(&other.user.id));
         assert_eq!(some, users);

@@ -8,7 +8,7 @@ use arc_swap::ArcSwap;
 use futures_util::future::join_all;
 use lyncpin_node::clock::Clock;
 use lyncpin_node::runtime::spawn_blocking;
-use lyncpin_node::store::kinds::ENTERED_CONTACTS;
+use lyncpin_node::store::kinds::MANUAL_CONTACTS;
 use lyncpin_node::store::site::Edit;
 use lyncpin_node::store::{Notice, RecordBody, Records, Watched, job};
 use lyncpin_proto::config::Config;
@@ -22,7 +22,7 @@ use tokio::sync::Notify;
 use super::UserRefused;
 use super::builder::Basis;
 use super::file_source::{FileRead, LocalFile};
-use super::files::{Directory, FileUsers, digest};
+use super::files::{UserIndex, FileUsers, digest};
 use super::index::Index;
 use super::phone_book::BookSlot;
 use super::phone_names::PhoneNames;
@@ -65,7 +65,7 @@ pub struct UserList {
 /// The merged list.
 #[derive(Debug)]
 pub struct InUse {
-    pub directory: Arc<Directory>,
+    pub user_index: Arc<UserIndex>,
     /// See [`digest`].
     pub digest: u64,
     /// Entries in use.
@@ -80,10 +80,10 @@ pub struct InUse {
 }
 
 impl InUse {
-    pub(super) fn new(user_list: Arc<Directory>, counts: BTreeMap<Source, usize>, basis: Basis) -> Self {
+    pub(super) fn new(user_list: Arc<UserIndex>, counts: BTreeMap<Source, usize>, basis: Basis) -> Self {
         let digest = digest(user_list.iter());
         Self {
-            directory: user_list,
+            user_index: user_list,
             digest,
             counts,
             conflicts: Vec::new(),
@@ -103,7 +103,7 @@ impl InUse {
             return *source;
         }
         let Some(user) = user_hash(entry.sip) else { return Source::File };
-        match self.directory.entries_of(user).find(|(_, other)| other == entry) {
+        match self.user_index.entries_of(user).find(|(_, other)| other == entry) {
             Some((place, _)) => Source::of_place(place),
             None => Source::File,
         }
@@ -140,7 +140,7 @@ impl UserList {
 
     fn unmerged(records: Records, config: &Config, node: String, is_shared: bool, users: &FileUsers) -> Arc<Self> {
         let file = LocalFile::new(users.clone());
-        let nothing = InUse::new(users.directory.clone(), BTreeMap::new(), Basis::default());
+        let nothing = InUse::new(users.user_index.clone(), BTreeMap::new(), Basis::default());
         Arc::new(Self {
             records,
             config: config.clone(),
@@ -198,7 +198,7 @@ impl UserList {
         let built = spawn_blocking(move || list.build(&list.in_use())).await;
         match built {
             Ok(Some(mut next)) => {
-                tracing::debug!(read = next.read, users = next.directory.len(), "users merged");
+                tracing::debug!(read = next.read, users = next.user_index.len(), "users merged");
                 let previous = self.in_use();
                 let is_first = previous.basis == Basis::default();
                 next.changed =
@@ -287,7 +287,7 @@ pub async fn write_records<T: RecordBody + PartialEq + Clone + Sync>(
 fn is_of_users(noticed: &Watched) -> bool {
     match noticed {
         Watched::Notice(Notice::Put { key, .. } | Notice::Deleted { key, .. }) => {
-            key.starts_with(PREFIX) || key.starts_with(ENTERED_CONTACTS)
+            key.starts_with(PREFIX) || key.starts_with(MANUAL_CONTACTS)
         }
         // A lost node may have left its users file half written.
         Watched::Notice(Notice::Replaced | Notice::Fenced { .. }) | Watched::Missed(_) => true,

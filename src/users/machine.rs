@@ -8,7 +8,7 @@ use lyncpin_proto::machine::user_list::{ListedUser, Person};
 use crate::entered::user_of;
 use crate::files::complete_person;
 
-/// The changes of an import to the entered users. Positions are those in the two lists that were compared.
+/// The changes of an import to the manual users. Positions are those in the two lists that were compared.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct UserImport {
     /// The users of the import. Each has the id of the entry that it replaces; new ones have none.
@@ -24,14 +24,14 @@ pub struct UserImport {
 }
 
 impl UserImport {
-    pub(crate) fn compare(entered: &[ListedUser], imported: Vec<(Appearance, Person)>) -> Self {
+    pub(crate) fn compare(manual: &[ListedUser], imported: Vec<(Appearance, Person)>) -> Self {
         let mut import = Self::default();
-        let (replaced, named) = pairs(entered, &imported);
-        let mut is_left = vec![true; entered.len()];
+        let (replaced, named) = pairs(manual, &imported);
+        let mut is_left = vec![true; manual.len()];
         for (n, ((appearance, mut person), replaced)) in imported.into_iter().zip(replaced).enumerate() {
             let user = match replaced {
                 Some(at) => {
-                    let before = &entered[at];
+                    let before = &manual[at];
                     is_left[at] = false;
                     // A file without a column for names does not delete them.
                     complete_person(&mut person, &before.person);
@@ -51,7 +51,7 @@ impl UserImport {
             };
             import.users.push(user);
         }
-        let left = (0..entered.len()).filter(|at| is_left[*at]);
+        let left = (0..manual.len()).filter(|at| is_left[*at]);
         (import.surplus, import.others) = left.partition(|at| named[*at]);
         import
     }
@@ -59,14 +59,14 @@ impl UserImport {
 
 /// The entry that each imported user replaces: the same one, else one of the same user with this line and device,
 /// else with this line, else any of the same user. Second, for each entry whether the import has its user.
-fn pairs(entered: &[ListedUser], imported: &[(Appearance, Person)]) -> (Vec<Option<usize>>, Vec<bool>) {
-    let entered: Vec<Key<'_>> = entered.iter().map(|user| Key::new(&user.appearance)).collect();
+fn pairs(manual: &[ListedUser], imported: &[(Appearance, Person)]) -> (Vec<Option<usize>>, Vec<bool>) {
+    let manual: Vec<Key<'_>> = manual.iter().map(|user| Key::new(&user.appearance)).collect();
     let imported: Vec<Key<'_>> = imported.iter().map(|(appearance, _)| Key::new(appearance)).collect();
     let mut found = vec![None; imported.len()];
-    let mut is_free = vec![true; entered.len()];
+    let mut is_free = vec![true; manual.len()];
     for fields in [4, 2, 1, 0] {
         let mut free: BTreeMap<_, Vec<usize>> = BTreeMap::new();
-        for (at, key) in entered.iter().enumerate().rev().filter(|(at, _)| is_free[*at]) {
+        for (at, key) in manual.iter().enumerate().rev().filter(|(at, _)| is_free[*at]) {
             free.entry(key.first(fields)).or_default().push(at);
         }
         for (n, key) in imported.iter().enumerate() {
@@ -79,7 +79,7 @@ fn pairs(entered: &[ListedUser], imported: &[(Appearance, Person)]) -> (Vec<Opti
         }
     }
     let users: BTreeSet<&str> = imported.iter().map(|key| key.address.as_str()).collect();
-    let named = entered.iter().map(|key| users.contains(key.address.as_str())).collect();
+    let named = manual.iter().map(|key| users.contains(key.address.as_str())).collect();
     (found, named)
 }
 
@@ -128,10 +128,10 @@ mod tests {
 
     #[test]
     fn the_same_file_again_changes_nothing() {
-        let entered =
+        let manual =
             [entry("1", "alice", "tel:1", "1"), entry("2", "alice", "tel:1", "2"), entry("3", "bob", "tel:3", "3")];
         let rows = vec![row("bob", "tel:3", "3"), row("alice", "tel:1", "2"), row("alice", "tel:1", "1")];
-        let import = UserImport::compare(&entered, rows);
+        let import = UserImport::compare(&manual, rows);
         assert_eq!(ids(&import), ["3", "2", "1"]);
         assert_eq!(import.users[0].person.name, "BOB", "the file has no names");
         assert_eq!(import, UserImport { users: import.users.clone(), ..UserImport::default() });
@@ -139,22 +139,22 @@ mod tests {
 
     #[test]
     fn a_new_phone_or_number_changes_the_entry_and_adds_none() {
-        let entered = [entry("1", "alice", "tel:1", "1"), entry("2", "bob", "tel:2", "2")];
+        let manual = [entry("1", "alice", "tel:1", "1"), entry("2", "bob", "tel:2", "2")];
         let rows = vec![row("ALICE", "tel:1", "SEP1"), row("bob", "tel:9", "9"), row("carol", "tel:3", "3")];
-        let import = UserImport::compare(&entered, rows);
+        let import = UserImport::compare(&manual, rows);
         assert_eq!(ids(&import), ["1", "2", ""]);
         assert_eq!((&*import.new, &*import.changed), (&[2][..], &[(0, 0), (1, 1)][..]));
     }
 
     #[test]
     fn removed_lines_are_distinguished_from_users_missing_in_the_file() {
-        let entered =
+        let manual =
             [entry("1", "alice", "tel:1", "1"), entry("2", "alice", "tel:2", "2"), entry("3", "bob", "tel:3", "3")];
-        let import = UserImport::compare(&entered, vec![row("alice", "tel:2", "2")]);
+        let import = UserImport::compare(&manual, vec![row("alice", "tel:2", "2")]);
         assert_eq!(ids(&import), ["2"]);
         assert_eq!((&*import.surplus, &*import.others), (&[0][..], &[2][..]));
         let import =
-            UserImport::compare(&entered, ["tel:2", "tel:5", "tel:6"].map(|line| row("alice", line, "2")).to_vec());
+            UserImport::compare(&manual, ["tel:2", "tel:5", "tel:6"].map(|line| row("alice", line, "2")).to_vec());
         assert_eq!(ids(&import), ["2", "1", ""]);
         assert_eq!((&*import.new, &*import.changed, &*import.surplus), (&[2][..], &[(1, 0)][..], &[][..]));
     }

@@ -7,7 +7,7 @@ use arc_swap::ArcSwap;
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_node::store::contents::Contents;
-use lyncpin_node::store::kinds::ENTERED_CONTACTS;
+use lyncpin_node::store::kinds::MANUAL_CONTACTS;
 use lyncpin_proto::machine::phone_book::{Contact, PhoneBook, contact_uri};
 use parking_lot::Mutex;
 use tokio::sync::Notify;
@@ -58,7 +58,7 @@ impl UserList {
         if made.basis == basis {
             return made.book.clone();
         }
-        let (names, phones) = self.phone_names.users_and_others(&in_use.directory);
+        let (names, phones) = self.phone_names.users_and_others(&in_use.user_index);
         let plan = self.dial_plan.get().cloned().unwrap_or_default();
         let users = self.entries().map(|ListedEntry { mut user, .. }| {
             names.give(&mut user);
@@ -69,8 +69,8 @@ impl UserList {
             contact
         });
         // Of two names for a person, the first one counts.
-        let entered = self.contacts(ENTERED_CONTACTS).map(|contact| translated(contact, &plan));
-        let others = entered.chain(self.contacts(CONTACTS_FILE)).chain(phones).chain(self.contacts(CONTACTS));
+        let manual = self.contacts(MANUAL_CONTACTS).map(|contact| translated(contact, &plan));
+        let others = manual.chain(self.contacts(CONTACTS_FILE)).chain(phones).chain(self.contacts(CONTACTS));
         let book = Arc::new(PhoneBook::new(users.chain(others)));
         let former_names = made.former_names.after(&made.book, &book, now_ms());
         self.book.made.store(Arc::new(Made { basis, book: book.clone(), former_names }));

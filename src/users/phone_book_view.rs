@@ -41,15 +41,15 @@ pub fn entry_view(contact: Contact, state: PhoneState, presence: Option<ShownPre
 /// A person's value in a column, in the form in which it is compared.
 fn key(
     contact: &Contact,
-    column: DirectoryColumn,
+    column: PhoneBookColumn,
     state: impl Fn(&Contact) -> PhoneState,
 ) -> Option<(PhoneState, String)> {
     let text = |text: &str| Some((PhoneState::Unknown, sort_key(text)?));
     match column {
-        DirectoryColumn::Name => text(&contact.person.name).or_else(|| text(contact.sip.trim_start_matches("sip:"))),
-        DirectoryColumn::Department => text(&contact.person.department),
-        DirectoryColumn::Number => text(contact.numbers.first()?),
-        DirectoryColumn::State => {
+        PhoneBookColumn::Name => text(&contact.person.name).or_else(|| text(contact.sip.trim_start_matches("sip:"))),
+        PhoneBookColumn::Department => text(&contact.person.department),
+        PhoneBookColumn::Number => text(contact.numbers.first()?),
+        PhoneBookColumn::State => {
             Some(state(contact)).filter(|state| *state != PhoneState::Unknown).map(|state| (state, String::new()))
         }
     }
@@ -59,7 +59,7 @@ impl Users {
     pub fn phone_book_entries(
         &self,
         search: &str,
-        order: Option<SortOrder<DirectoryColumn>>,
+        order: Option<SortOrder<PhoneBookColumn>>,
         limit: usize,
     ) -> (Vec<DirectoryEntryView>, usize) {
         self.states.refresh(&self.node.records);
@@ -124,7 +124,7 @@ pub enum Availability {
 /// The columns by which the phone book can be sorted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum DirectoryColumn {
+pub enum PhoneBookColumn {
     Name,
     Department,
     Number,

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use lyncpin_proto::machine::directory::Directory;
+use lyncpin_proto::machine::directory::UserIndex;
 use lyncpin_proto::machine::phone_book::{Contact, NamedPhone, NamesOfUsers, find_users};
 use parking_lot::Mutex;
 
@@ -31,7 +31,7 @@ impl PhoneNames {
         self.0.lock().changes
     }
 
-    pub fn users_and_others(&self, user_list: &Directory) -> (NamesOfUsers, Vec<Contact>) {
+    pub fn users_and_others(&self, user_list: &UserIndex) -> (NamesOfUsers, Vec<Contact>) {
         let cache = self.0.lock();
         let phones = cache
             .links

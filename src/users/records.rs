@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use super::active_directory::LeftOutAccounts;
 
 pub(super) const PREFIX: &str = RecordType::UserBucket.prefix();
-pub(super) const ENTERED: &str = RecordType::EnteredUser.prefix();
+pub(super) const MANUAL: &str = RecordType::ManualUser.prefix();
 /// People of Active Directory without remote call control.
 pub(super) const CONTACTS: &str = "site/users/contacts/";
 /// People of the contacts file.
@@ -26,7 +26,7 @@ const BUCKETS: u64 = 4096;
 
 /// A user whom an administrator has entered.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct EnteredUser {
+pub struct ManualUser {
     pub user: ListedUser,
     /// Rises with each change. Unlike the record's version, it stays the same when another node takes the record.
     pub revision: u64,
@@ -42,8 +42,8 @@ pub struct EnteredUser {
     pub is_imported: bool,
 }
 
-impl RecordBody for EnteredUser {
-    const KIND: u8 = RecordType::EnteredUser as u8;
+impl RecordBody for ManualUser {
+    const KIND: u8 = RecordType::ManualUser as u8;
 }
 
 /// Some users of a source that is read as a whole.
@@ -81,7 +81,7 @@ pub struct OutlineOfBucket {
     pub users: Vec<OutlineOfUser>,
 }
 
-/// Reads only the [`Outline`] and the rank of a [`SourceUser`]. An [`EnteredUser`] has the rank 0.
+/// Reads only the [`Outline`] and the rank of a [`SourceUser`]. A [`ManualUser`] has the rank 0.
 #[derive(Deserialize)]
 pub struct OutlineOfUser {
     pub user: Outline,
@@ -134,7 +134,7 @@ fn is_zero(rank: &u32) -> bool {
 
 fn folder(source: Source) -> &'static str {
     match source {
-        Source::Entered => "entered",
+        Source::Manual => "entered",
         Source::File => "file",
         Source::ActiveDirectory => "active-directory",
     }
@@ -153,8 +153,8 @@ pub(super) fn contacts_head_key() -> String {
     format!("{PREFIX}head/contacts-file")
 }
 
-pub(super) fn entered_key(id: &str) -> String {
-    format!("{ENTERED}{id}")
+pub(super) fn manual_key(id: &str) -> String {
+    format!("{MANUAL}{id}")
 }
 
 /// The record that has the user with this id.

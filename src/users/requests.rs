@@ -87,7 +87,7 @@ fn view(entry: ListedEntry, in_use: &InUse) -> ListedUserView {
 pub fn shared_phone(list: &UserList, mut entry: Appearance) -> Option<String> {
     entry.system = list.config.system_named(entry.system.as_deref());
     let in_use = list.in_use();
-    let mut others = in_use.directory.entries_of_device(&entry.device, entry.system.as_deref()).map(Appearance::from);
+    let mut others = in_use.user_index.entries_of_device(&entry.device, entry.system.as_deref()).map(Appearance::from);
     let other = others.find(|other| {
         other.licensed && other.phone_hash() == entry.phone_hash() && user_hash(&other.sip) != user_hash(&entry.sip)
     })?;
@@ -177,7 +177,7 @@ impl Users {
 
         let of_file = users_file_alert(&self.file).map(|failure| (failure.message, failure.remedy));
         let mut sources = vec![
-            source_view(Source::Entered, None, None, &in_use),
+            source_view(Source::Manual, None, None, &in_use),
             source_view(Source::File, self.list.head(Source::File), of_file, &in_use),
         ];
         if let Some(head) = self.list.head(Source::ActiveDirectory) {
@@ -192,7 +192,7 @@ impl Users {
     pub(crate) fn users_by_source(&self) -> Vec<(&'static str, u64)> {
         let in_use = self.list.in_use();
         let count = |source| in_use.counts.get(&source).copied().unwrap_or_default() as u64;
-        [(Source::Entered, "entered"), (Source::File, "file"), (Source::ActiveDirectory, "active_directory")]
+        [(Source::Manual, "entered"), (Source::File, "file"), (Source::ActiveDirectory, "active_directory")]
             .map(|(source, name)| (name, count(source)))
             .to_vec()
     }
@@ -239,7 +239,7 @@ mod tests {
         };
         let mut entries = [
             entry(Source::File, "zoe", "Österberg, Zoe", "5103"),
-            entry(Source::Entered, "bob", "Pauli, Bob", "5101"),
+            entry(Source::Manual, "bob", "Pauli, Bob", "5101"),
             entry(Source::File, "anna", "", "5103"),
         ];
         let mut sorted = |column: Option<(UserColumn, bool)>| {

@@ -1,4 +1,4 @@
-//! Adds the entered users of a backup to those that are here.
+//! Adds the manual users of a backup to those that are here.
 //!
 //! Changes after the backup win. An entry is skipped if it was removed since then, or if its user or its phone has an
 //! entry that the backup does not have.
@@ -16,7 +16,7 @@ use lyncpin_proto::machine::transaction::fingerprint;
 use lyncpin_proto::machine::user_list::ListedUser;
 
 use super::entered::{BATCH, PART, check_id, fault_of, nth_id, user_of};
-use super::records::{ENTERED, EnteredUser, Outline, OutlineOfUser, entered_key};
+use super::records::{MANUAL, ManualUser, Outline, OutlineOfUser, manual_key};
 use super::{UserList, UserRefused};
 
 /// The right that an entry gives: this user controls this line at this phone.
@@ -39,7 +39,7 @@ impl UserList {
         self.records().store().catch_up().await.map_err(CommitRefused::from)?;
         let mut rights = Vec::new();
         for (key, next) in changes {
-            let Some(stored) = self.records().load::<EnteredUser>(key)? else { continue };
+            let Some(stored) = self.records().load::<ManualUser>(key)? else { continue };
             let previous = right_of(&stored.value.user.appearance);
             if next.is_none_or(|next| right_of(&next.appearance) != previous) {
                 rights.push(previous);
@@ -53,16 +53,16 @@ impl UserList {
     }
 
     /// Whether a record of a backup is one for [`Self::restore`].
-    pub fn is_entered(key: &str) -> bool {
-        key.starts_with(ENTERED)
+    pub fn is_manual_user(key: &str) -> bool {
+        key.starts_with(MANUAL)
     }
 
-    /// The entered users after a restore, at most. `true`: it comes from the backup.
-    pub fn entered_with<'s>(&'s self, saved: &'s [Record]) -> impl Iterator<Item = (ListedUser, bool)> + 's {
-        let present = self.records().store().scan(ENTERED).into_iter().map(|record| (record, false));
+    /// The manual users after a restore, at most. `true`: it comes from the backup.
+    pub fn manual_users_with<'s>(&'s self, saved: &'s [Record]) -> impl Iterator<Item = (ListedUser, bool)> + 's {
+        let present = self.records().store().scan(MANUAL).into_iter().map(|record| (record, false));
         let missing = saved.iter().filter(|record| self.records().store().read(&record.key).is_none());
         let all = present.chain(missing.map(|record| (record.clone(), true)));
-        all.filter_map(|(record, is_saved)| Some((part_of::<EnteredUser, EnteredUser>(&record).ok()?.user, is_saved)))
+        all.filter_map(|(record, is_saved)| Some((part_of::<ManualUser, ManualUser>(&record).ok()?.user, is_saved)))
     }
 
     /// For each address with an entry in the backup: whether its person will be here after [`Self::restore`]. That is so
@@ -75,7 +75,7 @@ impl UserList {
         let merge = Merge::new(self.records(), saved.to_vec(), is_removed)?;
         let mut returning = BTreeMap::new();
         let mut skipped_names = BTreeMap::new();
-        for EnteredUser { user, .. } in saved.iter().flat_map(part_of::<EnteredUser, EnteredUser>) {
+        for ManualUser { user, .. } in saved.iter().flat_map(part_of::<ManualUser, ManualUser>) {
             let address = Address::of(&user.appearance.sip);
             let returns = merge.objection(&user.appearance).is_none_or(|reason| reason == Skip::Present);
             if !returns && !user.person.name.is_empty() {
@@ -107,7 +107,7 @@ impl UserList {
         while !merge.saved.as_slice().is_empty() {
             let missing;
             (missing, merge) = spawn_blocking(move || (merge.next_part(), merge)).await.map_err(panicked)?;
-            let decide = |key: &str, stored: Option<&EnteredUser>| match (missing.get(key), stored) {
+            let decide = |key: &str, stored: Option<&ManualUser>| match (missing.get(key), stored) {
                 (Some(saved), None) => Edit::Put(self.entry(saved.user.clone(), Some(saved))),
                 _ => Edit::Keep,
             };
@@ -137,15 +137,15 @@ fn mark(entry: &Appearance) -> (u64, bool) {
 }
 
 /// `None`: the record is unreadable, or its entry has a fault.
-fn valid_entry(record: &Record) -> Option<EnteredUser> {
-    let entry = part_of::<EnteredUser, EnteredUser>(record).ok()?;
+fn valid_entry(record: &Record) -> Option<ManualUser> {
+    let entry = part_of::<ManualUser, ManualUser>(record).ok()?;
     let is_valid = fault_of(&entry.user).is_none() && check_id(&entry.user.id).is_ok();
     is_valid.then_some(entry)
 }
 
 impl<F: Fn(&str) -> bool> Merge<F> {
     fn new(records: &Records, saved: Vec<Record>, is_removed: F) -> Result<Self, UserRefused> {
-        let outlines = saved.iter().filter_map(|record| part_of::<EnteredUser, OutlineOfUser>(record).ok());
+        let outlines = saved.iter().filter_map(|record| part_of::<ManualUser, OutlineOfUser>(record).ok());
         let in_backup: HashSet<(u64, bool)> = outlines.map(|saved| mark(&saved.user.appearance)).collect();
         let mut merge = Self {
             saved: saved.into_iter(),
@@ -157,7 +157,7 @@ impl<F: Fn(&str) -> bool> Merge<F> {
             tally: Tally::default(),
         };
 
-        for stored in records.load_partial::<EnteredUser, OutlineOfUser>(ENTERED) {
+        for stored in records.load_partial::<ManualUser, OutlineOfUser>(MANUAL) {
             let Outline { id, appearance } = stored?.value.user;
             merge.ids.insert(fingerprint(id.as_bytes()));
             merge.present.insert(mark(&appearance));
@@ -170,11 +170,11 @@ impl<F: Fn(&str) -> bool> Merge<F> {
     }
 
     /// The next entries to write, by key.
-    fn next_part(&mut self) -> BTreeMap<Arc<str>, EnteredUser> {
+    fn next_part(&mut self) -> BTreeMap<Arc<str>, ManualUser> {
         let mut missing = BTreeMap::new();
         for record in self.saved.by_ref().take(PART).collect::<Vec<_>>() {
             let Some(mut saved) = valid_entry(&record) else {
-                self.tally.skip(Skip::Unreadable, record.key.trim_start_matches(ENTERED));
+                self.tally.skip(Skip::Unreadable, record.key.trim_start_matches(MANUAL));
                 continue;
             };
             let user = &mut saved.user;
@@ -190,7 +190,7 @@ impl<F: Fn(&str) -> bool> Merge<F> {
                 user.id = nth_id(&user.appearance.sip, n);
             }
             self.tally.restored += 1;
-            missing.insert(entered_key(&saved.user.id).into(), saved);
+            missing.insert(manual_key(&saved.user.id).into(), saved);
         }
         missing
     }

@@ -13,7 +13,7 @@ use crate::builder::log_unreadable;
 use crate::entered::BATCH;
 use crate::file_source::source_users;
 use crate::identity::Description;
-use crate::records::{Bucket, ENTERED, EnteredUser, entered_key, prefix};
+use crate::records::{Bucket, MANUAL, ManualUser, manual_key, prefix};
 use crate::{UserList, UserRefused};
 
 /// An entry, with the facts that only the comparison needs.
@@ -23,9 +23,9 @@ pub struct SourceRow {
     pub user: ListedUser,
     pub revision: u64,
     pub employee_id: Option<String>,
-    /// Whether an entered user is meant to override the other sources. `None`: only while it differs from them.
+    /// Whether a manual user is meant to override the other sources. `None`: only while it differs from them.
     pub is_exception: Option<bool>,
-    /// An import has given an entered user this phone, and no administrator has stated that it is shared.
+    /// An import has given a manual user this phone, and no administrator has stated that it is shared.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_imported: bool,
 }
@@ -46,7 +46,7 @@ impl SourceRow {
 
 /// Reads every record: call it on a thread that serves no session. The sources are in the order in which they count.
 pub fn all(list: &UserList) -> impl Iterator<Item = SourceRow> {
-    entered(list).chain(read_from(list, Source::File)).chain(read_from(list, Source::ActiveDirectory))
+    manual_rows(list).chain(read_from(list, Source::File)).chain(read_from(list, Source::ActiveDirectory))
 }
 
 /// The same without the rows that wait, and with the former ones that apply instead.
@@ -55,13 +55,13 @@ pub(crate) fn masked(list: &UserList) -> impl Iterator<Item = SourceRow> {
     let kept = mask.kept.clone().into_iter().map(|user| SourceRow::new(Source::File, user, None));
     let read = read_from(list, Source::File).chain(read_from(list, Source::ActiveDirectory));
     let read = read.filter(move |row| !mask.hides(row.source, &row.user.appearance.sip));
-    entered(list).chain(kept).chain(read)
+    manual_rows(list).chain(kept).chain(read)
 }
 
-pub fn entered(list: &UserList) -> impl Iterator<Item = SourceRow> {
-    readable(list.records().load_all::<EnteredUser>(ENTERED)).map(|entry| {
-        let EnteredUser { user, revision, employee_id, is_exception, is_imported, .. } = entry;
-        SourceRow { source: Source::Entered, user, revision, employee_id, is_exception, is_imported }
+pub fn manual_rows(list: &UserList) -> impl Iterator<Item = SourceRow> {
+    readable(list.records().load_all::<ManualUser>(MANUAL)).map(|entry| {
+        let ManualUser { user, revision, employee_id, is_exception, is_imported, .. } = entry;
+        SourceRow { source: Source::Manual, user, revision, employee_id, is_exception, is_imported }
     })
 }
 
@@ -79,21 +79,21 @@ pub fn read_from(list: &UserList, source: Source) -> impl Iterator<Item = Source
     users.map(move |one| SourceRow::new(source, one.user, one.employee_id))
 }
 
-/// Writes the entered users with these ids, or removes them (`None`), and merges the list.
+/// Writes the manual users with these ids, or removes them (`None`), and merges the list.
 pub async fn revise(list: &Arc<UserList>, changes: Vec<(String, Option<SourceRow>)>) -> Result<(), UserRefused> {
     if changes.is_empty() {
         return Ok(());
     }
     let changes: BTreeMap<Arc<str>, Option<SourceRow>> =
-        changes.into_iter().map(|(id, row)| (entered_key(&id).into(), row)).collect();
+        changes.into_iter().map(|(id, row)| (manual_key(&id).into(), row)).collect();
     let mut replaced = Vec::new();
     for (key, row) in &changes {
         replaced.push((key, row.as_ref().map(|row| &row.user)));
     }
     list.note_replaced(replaced).await?;
-    let decide = |key: &str, stored: Option<&EnteredUser>| match changes[key].clone() {
+    let decide = |key: &str, stored: Option<&ManualUser>| match changes[key].clone() {
         Some(SourceRow { user, employee_id, is_exception, is_imported, .. }) => {
-            Edit::Put(EnteredUser { employee_id, is_exception, is_imported, ..list.entry(user, stored) })
+            Edit::Put(ManualUser { employee_id, is_exception, is_imported, ..list.entry(user, stored) })
         }
         None => Edit::Remove,
     };

@@ -11,7 +11,7 @@ use lyncpin_proto::machine::directory::{Appearance, AppearanceRef};
 use lyncpin_proto::machine::phone_book::{Contact, NamedPhone};
 use lyncpin_proto::machine::user_list::{ListedUser, People, Person, Source};
 
-use super::files::{Directory, FileUsers};
+use super::files::{UserIndex, FileUsers};
 use super::records::head_key;
 use super::*;
 
@@ -32,7 +32,7 @@ async fn node(store: &MemoryStore, name: &str, file: &[&str], modified_ms: u64) 
 
 fn user_list(file: &[&str]) -> FileUsers {
     let entries = file.iter().map(|line| line.split_once(' ').expect("user and device"));
-    Arc::new(Directory::new(entries.map(|(user, device)| appearance(user, device))).unwrap()).into()
+    Arc::new(UserIndex::new(entries.map(|(user, device)| appearance(user, device))).unwrap()).into()
 }
 
 /// `user device` of every user in use, sorted.
@@ -41,7 +41,7 @@ async fn served(list: &Arc<UserList>) -> Vec<String> {
     let in_use = list.in_use();
     let name = |sip: &str| sip.trim_start_matches("sip:").split('@').next().unwrap_or_default().to_owned();
     let mut users: Vec<String> =
-        in_use.directory.iter().map(|entry| format!("{} {}", name(entry.sip), entry.device)).collect();
+        in_use.user_index.iter().map(|entry| format!("{} {}", name(entry.sip), entry.device)).collect();
     users.sort();
     users
 }
@@ -53,7 +53,7 @@ async fn publish(list: &Arc<UserList>) {
 }
 
 fn revision(list: &UserList, id: &str) -> u64 {
-    let entry = list.entries().find(|entry| entry.user.id == id && entry.source == Source::Entered);
+    let entry = list.entries().find(|entry| entry.user.id == id && entry.source == Source::Manual);
     entry.map_or(0, |entry| entry.revision)
 }
 
@@ -307,7 +307,7 @@ async fn a_changed_user_of_a_large_source_costs_one_record_and_a_faulty_source_k
 /// Everything by which a list is used, from all of its entries.
 fn uses(list: &UserList) -> Vec<String> {
     let in_use = list.in_use();
-    let user_list = &in_use.directory;
+    let user_list = &in_use.user_index;
     let found = |entry: AppearanceRef<'_>| {
         let sign_in = user_list.appearance(entry.sip, Some(entry.line)).map(|found| found.device);
         let shown = user_list.line_of_device(entry.device, None);

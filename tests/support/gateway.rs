@@ -14,7 +14,7 @@ use lyncpin_node::client::{Call, FrontEnd, RccUser};
 use lyncpin_proto::config::{Config, Lines, check};
 use lyncpin_proto::csta::LocalState;
 use lyncpin_users::feature::Users;
-use lyncpin_users::files::DirectoryWatch;
+use lyncpin_users::files::UsersFileWatch;
 
 use super::pbx;
 pub use super::pbx::FIRST;
@@ -23,7 +23,7 @@ use super::wait::{PATIENCE, WAIT};
 
 /// Does not wait for the links.
 pub async fn start(config: Config, options: Options) -> Gateway {
-    let (directory, _) = DirectoryWatch::open(&config, &Lines::default()).expect("good users");
+    let (directory, _) = UsersFileWatch::open(&config, &Lines::default()).expect("good users");
     Gateway::start(config, Arc::new(directory), options).await.expect("the gateway starts")
 }
 

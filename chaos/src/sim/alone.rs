@@ -34,7 +34,7 @@ use crate::history::{AloneSeen, CALLED_AFTER, SEEN_WITHIN, ServingMode, EntryKin
 const IDLE_USER: u64 = 5;
 const LOOK: Duration = Duration::from_millis(20);
 /// A record that only a node with a quorum may write.
-const ENTERED_USER: &str = "site/users/entered/simulated";
+const MANUAL_USER: &str = "site/users/entered/simulated";
 /// After the pair is whole, a superseded session has ended by then.
 const SETTLED: Duration = Duration::from_secs(1);
 
@@ -175,7 +175,7 @@ impl World {
                 self.notes.add(EntryKind::Alone(AloneSeen::Node { node, mode }));
                 self.health_alone[machine as usize - 1].set([false; 2]);
                 if let Some(alone) = self.gateways.node(machine).filter(|_| mode == ServingMode::Alone) {
-                    let (key, was_accepted) = (ENTERED_USER.to_owned(), enters_user(&alone).await);
+                    let (key, was_accepted) = (MANUAL_USER.to_owned(), enters_user(&alone).await);
                     self.notes.add(EntryKind::Alone(AloneSeen::Edit { node, key, was_accepted }));
                     let passes = [self.passes(machine, "health").await, self.passes(machine, LAST_RESORT).await];
                     self.health_alone[machine as usize - 1].set(passes);
@@ -254,7 +254,7 @@ impl World {
 }
 
 async fn enters_user(node: &Arc<Node>) -> bool {
-    let (writer, key, body) = (node.records.incarnation(), ENTERED_USER.into(), vec![0].into());
+    let (writer, key, body) = (node.records.incarnation(), MANUAL_USER.into(), vec![0].into());
     let changes = vec![Change::Put { writer, key, expected: 0, claims: Claims::default(), body }];
     matches!(node.records.store().propose(Command::Batch { changes }).await, Ok(Reply::Applied { .. }))
 }

@@ -10,14 +10,14 @@ use std::rc::Rc;
 use lyncpin_node::clock::Clock;
 use lyncpin_node::store::Records;
 use lyncpin_node::store::pair_clock::{Compared, PairClock};
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use tokio::time::Instant;
 
 use super::net::Net;
 use super::random::Random;
 
 /// The wall-clock time at which every run begins.
-const BEGINS_AT: Moment = Moment(1_700_000_000_000);
+const BEGINS_AT: Timestamp = Timestamp(1_700_000_000_000);
 /// Two minutes, two hours and a year.
 const ERRORS_MS: [i64; 3] = [120_000, 7_200_000, 31_536_000_000];
 
@@ -44,7 +44,7 @@ impl Clocks {
         let right = self.right;
         let error_ms = self.wrong.filter(|(wrong, _)| *wrong == machine).map_or(0, |(_, ms)| ms);
         let wall_ms = move || right.now().0.saturating_add_signed(error_ms);
-        let clock = PairClock::new(Clock::starting_at(Moment(wall_ms())), wall_ms);
+        let clock = PairClock::new(Clock::starting_at(Timestamp(wall_ms())), wall_ms);
         self.running.borrow_mut().insert(machine, Rc::new(clock));
     }
 

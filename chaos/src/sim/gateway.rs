@@ -22,7 +22,7 @@ use lyncpin_node::supervision::child::StopSignal;
 use lyncpin_node::supervision::dynamic::Executor;
 use lyncpin_proto::config::Cti;
 use lyncpin_proto::machine::alone::Mode;
-use lyncpin_proto::machine::rules::Rules;
+use lyncpin_proto::machine::rules::SessionConfig;
 use tokio::io::DuplexStream;
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::{LocalSet, spawn_local};
@@ -40,7 +40,7 @@ use super::users::Hub;
 
 /// The data nodes of one run.
 pub struct Gateways {
-    rules: Arc<Rules>,
+    session_config: Arc<SessionConfig>,
     /// One for each server of the PBX, in their order.
     links: Vec<Cti>,
     pub clocks: Rc<Clocks>,
@@ -56,10 +56,10 @@ pub struct Gateways {
 }
 
 impl Gateways {
-    pub fn new(plan: &Plan, rules: Arc<Rules>, net: Net, pbx: Pbx, hub: Hub) -> Self {
+    pub fn new(plan: &Plan, config: Arc<SessionConfig>, net: Net, pbx: Pbx, hub: Hub) -> Self {
         Self {
-            links: plan.servers().iter().map(|server| link::config(plan, *server, rules.request_timeout_ms)).collect(),
-            rules,
+            links: plan.servers().iter().map(|server| link::config(plan, *server, config.request_timeout_ms)).collect(),
+            session_config: config,
             clocks: Rc::new(Clocks::new(plan.seed, net.clone())),
             net,
             pbx,
@@ -93,7 +93,7 @@ impl Gateways {
         let peers = Arc::new(SimulatedPeers { local: running.local.clone(), net: self.net.clone() });
         let links = Links::new(self.links.iter().map(|link| (link.name.clone(), None))).expect("two links are allowed");
         let alone =
-            Node::new(self.rules.clone(), self.clocks.at(machine).clock(), records, links, self.connect(machine, mode));
+            Node::new(self.session_config.clone(), self.clocks.at(machine).clock(), records, links, self.connect(machine, mode));
         let node = Arc::new(alone::in_mode(mode, Node { peers: Some(peers.clone()), ..alone }));
         for (server, config) in (1..).zip(&self.links) {
             let origin = Origin { route: Route { machine, server }, incarnation };

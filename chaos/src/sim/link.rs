@@ -17,7 +17,7 @@ use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::record;
 use lyncpin_proto::config::Cti;
 use lyncpin_proto::csta::Service;
-use lyncpin_proto::id::{Moment, SessionId};
+use lyncpin_proto::id::{Timestamp, SessionId};
 use lyncpin_proto::machine::link::{LinkRequest, Received, InvokeId};
 use lyncpin_proto::machine::session::Session;
 use parking_lot::{Mutex, MutexGuard};
@@ -104,22 +104,22 @@ impl Driver for WireDriver {
         *self.wire.lock() = Queues::default();
     }
 
-    fn received(&mut self, bytes: &[u8], _: Moment) -> Result<Vec<Output>, LinkBroken> {
+    fn received(&mut self, bytes: &[u8], _: Timestamp) -> Result<Vec<Output>, LinkBroken> {
         let mut outputs: Vec<Output> = self.wire.lock().incoming.drain(..bytes.len()).map(Output::Received).collect();
         self.origins.mark(&mut outputs);
         Ok(outputs)
     }
 
-    fn send_own(&mut self, request: LinkRequest, _: Moment) -> Result<Vec<Output>, EncodeError> {
+    fn send_own(&mut self, request: LinkRequest, _: Timestamp) -> Result<Vec<Output>, EncodeError> {
         self.wire.write(ToPbx::Own(request))
     }
 
-    fn send(&mut self, invoke_id: InvokeId, service: &Service, _: Moment) -> Result<Vec<Output>, EncodeError> {
+    fn send(&mut self, invoke_id: InvokeId, service: &Service, _: Timestamp) -> Result<Vec<Output>, EncodeError> {
         self.wire.write(ToPbx::Service { invoke_id, service: service.clone(), caller: None })
     }
 
     /// The link ignores the answer to an invoke id that it has settled.
-    fn abandon(&mut self, _: InvokeId, _: Moment) {}
+    fn abandon(&mut self, _: InvokeId, _: Timestamp) {}
 
     fn mark_parties(&mut self, is_ambiguous: IsAmbiguous) {
         self.origins = PartyOrigins::new(is_ambiguous);

@@ -9,8 +9,8 @@ use lyncpin_cluster::runtime;
 use lyncpin_cluster::timers::Timers;
 use lyncpin_node::client::Spread;
 use lyncpin_proto::csta::Features;
-use lyncpin_proto::machine::directory::{Appearance, Directory};
-use lyncpin_proto::machine::rules::{OUT_OF_SERVICE_AFTER_MS, Rules, STATUS_GRACE_MS};
+use lyncpin_proto::machine::directory::{Appearance, UserIndex};
+use lyncpin_proto::machine::rules::{OUT_OF_SERVICE_AFTER_MS, SessionConfig, STATUS_GRACE_MS};
 use serde::Serialize;
 use tokio::io::DuplexStream;
 use tokio::sync::mpsc;
@@ -147,7 +147,7 @@ impl World {
         let (hub, start_hub) = Hub::new(spread, plan.front_us, notes.clone());
         let trunks = (plan.profile == Profile::Trunk).then(|| Rc::new(Trunks::new()));
         let gateways =
-            Rc::new(Gateways::new(&plan, rules(plan.users), net.clone(), pbx.clone(), hub.clone()).with_trunks(trunks));
+            Rc::new(Gateways::new(&plan, session_config(plan.users), net.clone(), pbx.clone(), hub.clone()).with_trunks(trunks));
         if let Some((machine, ms)) = gateways.clocks.wrong {
             log_line!(run_log, "the clock of node {machine} is {ms} ms ahead");
         }
@@ -403,9 +403,9 @@ impl World {
 }
 
 /// The configuration of a pair, with the times of a run.
-fn rules(users: u64) -> Arc<Rules> {
+fn session_config(users: u64) -> Arc<SessionConfig> {
     let appearances = (1..=users).map(|user| Appearance::new(users::sip(user), users::line(user), users::device(user)));
-    Arc::new(Rules {
+    Arc::new(SessionConfig {
         contact: "<sip:rccgw@rccgw.contoso.com:5065;transport=tls>".into(),
         sent_by: "rccgw.contoso.com:5065".into(),
         via_transport: "TLS",
@@ -428,6 +428,6 @@ fn rules(users: u64) -> Arc<Rules> {
         phone_context: "dialstring".into(),
         features: Arc::new(Features::standard()),
         switches: Vec::new(),
-        directory: Arc::new(Directory::new(appearances).expect("the entries are good")),
+        user_index: Arc::new(UserIndex::new(appearances).expect("the entries are good")),
     })
 }

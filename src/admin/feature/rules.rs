@@ -5,12 +5,12 @@ use std::sync::Arc;
 use lyncpin_proto::config::{self, Config};
 use lyncpin_proto::csta::Features;
 use lyncpin_proto::machine::dial_plan::DialPlan;
-use lyncpin_proto::machine::directory::Directory;
+use lyncpin_proto::machine::directory::UserIndex;
 use lyncpin_proto::machine::profile::Switches;
-use lyncpin_proto::machine::rules::{IDLE_EXPIRES_S, INFO_TIMEOUT_MS, OUT_OF_SERVICE_AFTER_MS, Rules, STATUS_GRACE_MS};
+use lyncpin_proto::machine::rules::{IDLE_EXPIRES_S, INFO_TIMEOUT_MS, OUT_OF_SERVICE_AFTER_MS, SessionConfig, STATUS_GRACE_MS};
 
 /// The rules that a node's sessions use.
-pub fn rules(config: &Config, users: Arc<Directory>, dial_plan: DialPlan, bound_port: u16) -> Rules {
+pub fn session_config(config: &Config, users: Arc<UserIndex>, dial_plan: DialPlan, bound_port: u16) -> SessionConfig {
     let sip = &config.sip;
     let switches = config.profile.iter().map(|profile| {
         let switches = Switches {
@@ -22,7 +22,7 @@ pub fn rules(config: &Config, users: Arc<Directory>, dial_plan: DialPlan, bound_
         (profile.user_agent.clone(), switches)
     });
     let partitioned = config.cti.iter().filter(|link| link.address.has_partitions());
-    Rules {
+    SessionConfig {
         contact: format!("<{}>", sip.contact_uri(bound_port)),
         sent_by: sip.sent_by(bound_port),
         via_transport: if sip.transport() == config::Transport::Tls { "TLS" } else { "TCP" },
@@ -42,7 +42,7 @@ pub fn rules(config: &Config, users: Arc<Directory>, dial_plan: DialPlan, bound_
         phone_context: sip.phone_context.clone(),
         features: Arc::new(Features::standard()),
         switches: switches.collect(),
-        directory: users,
+        user_index: users,
         dial_plan: Arc::new(dial_plan),
         partitioned_systems: partitioned.map(|link| config.system_of(link)).collect(),
         systems: config.cti.iter().filter_map(|link| Some((link.name.clone(), config.system_of(link)?))).collect(),

@@ -8,7 +8,7 @@
 //! A stored contact that does not respond is a [silent phone](super::silent_phones).
 
 use lyncpin_proto::alert::{Alert, AlertKind};
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 
 use super::block::{Action, Block};
 use super::watch::UNANSWERED;
@@ -44,13 +44,13 @@ impl AsteriskDriver {
     }
 
     /// Handles the event `FullyBooted`.
-    pub(super) fn note_uptime(&mut self, block: &Block, now: Moment) {
+    pub(super) fn note_uptime(&mut self, block: &Block, now: Timestamp) {
         let uptime_ms = block.get("Uptime").parse::<u64>().unwrap_or(0).saturating_mul(1_000);
         self.first_checks_until = now.after_ms(FIRST_CHECKS_MS.saturating_sub(uptime_ms));
     }
 
     /// For an unavailable phone whose monitor starts. If it responds, its device state changes.
-    pub(super) fn request_first_check(&self, device: &str, now: Moment) -> Option<Output> {
+    pub(super) fn request_first_check(&self, device: &str, now: Timestamp) -> Option<Output> {
         (now < self.first_checks_until)
             .then(|| Output::Write(Action::new("PJSIPQualify").with("Endpoint", device).written(UNANSWERED)))
     }

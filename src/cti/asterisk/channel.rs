@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 
 use super::block::Block;
 use super::number::{is_respelling, number};
@@ -79,7 +79,7 @@ impl Kind {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Presentation {
     Unknown,
-    Requested(Moment),
+    Requested(Timestamp),
     Allowed,
     Withheld,
 }
@@ -183,7 +183,7 @@ pub struct Channel {
     /// It holds a call that the phone has resumed with its own key.
     pub is_resumed: bool,
     /// When it last gained or lost a neighbour.
-    pub moved_at: Option<Moment>,
+    pub moved_at: Option<Timestamp>,
 }
 
 impl Channel {

@@ -4,7 +4,7 @@
 //! alternative: it holds the lock of the whole dial plan while it sends, so every call would wait for a slow link.
 
 use lyncpin_proto::alert::{Alert, AlertKind};
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 
 use super::Output;
 use super::actions::read;
@@ -19,7 +19,7 @@ const AGAIN_AFTER_MS: u64 = 10_000;
 pub struct DialContext {
     /// `None`: there is nothing to check.
     name: Option<String>,
-    due: Option<Moment>,
+    due: Option<Timestamp>,
     is_missing: bool,
 }
 
@@ -43,7 +43,7 @@ impl DialContext {
     }
 
     /// Without `func_dialplan` the value is empty, and Asterisk logs an error. So that query is not repeated.
-    pub fn answered(&mut self, value: &str, now: Moment) {
+    pub fn answered(&mut self, value: &str, now: Timestamp) {
         self.is_missing = value == "0";
         self.due = (!value.is_empty()).then(|| now.after_ms(AGAIN_AFTER_MS));
     }
@@ -58,11 +58,11 @@ impl DialContext {
         Some(Alert::new(AlertKind::DialContext, self.fault()?, CONTEXT_REMEDY))
     }
 
-    pub fn deadline(&self) -> Option<Moment> {
+    pub fn deadline(&self) -> Option<Timestamp> {
         self.due
     }
 
-    pub fn tick(&mut self, now: Moment) -> Option<Output> {
+    pub fn tick(&mut self, now: Timestamp) -> Option<Output> {
         self.due.take_if(|due| *due <= now)?;
         self.query()
     }
@@ -76,9 +76,9 @@ mod tests {
     fn a_context_is_missing_only_while_asterisk_denies_it() {
         let mut context = DialContext::new(Some("office"));
         for (value, is_fault, is_queried_again) in [("0", true, true), ("1", false, true), ("", false, false)] {
-            context.answered(value, Moment(0));
+            context.answered(value, Timestamp(0));
             assert_eq!(context.centre_fault().is_some(), is_fault, "{value:?}");
-            assert_eq!(context.tick(Moment(AGAIN_AFTER_MS)).is_some(), is_queried_again, "{value:?}");
+            assert_eq!(context.tick(Timestamp(AGAIN_AFTER_MS)).is_some(), is_queried_again, "{value:?}");
         }
     }
 

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 use lyncpin_proto::config::SideEffect;
 use lyncpin_proto::csta::{MonitorObject, Service};
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use tokio::sync::mpsc;
 
 use super::Output;
@@ -53,7 +53,7 @@ pub enum Finding {
 pub struct Examination {
     findings: mpsc::Sender<Finding>,
     /// The id of the test call, its time-out, and the events that have not arrived yet.
-    call: Option<(String, Moment, BTreeSet<&'static str>)>,
+    call: Option<(String, Timestamp, BTreeSet<&'static str>)>,
 }
 
 impl Examination {
@@ -67,7 +67,7 @@ impl Examination {
     }
 
     /// The link has logged in.
-    pub fn begin(&mut self, missing: &BTreeSet<Module>, now: Moment) -> Output {
+    pub fn begin(&mut self, missing: &BTreeSet<Module>, now: Timestamp) -> Output {
         for module in missing {
             self.report(Finding::Advice(module.advice().to_owned()));
         }
@@ -78,7 +78,7 @@ impl Examination {
         Output::Write(writes.into_iter().chain([originate]).flat_map(|action| action.written(UNANSWERED)).collect())
     }
 
-    pub fn received(&mut self, event: &str, block: &Block, now: Moment) {
+    pub fn received(&mut self, event: &str, block: &Block, now: Timestamp) {
         if let Some((id, until, missing)) = &mut self.call
             && [block.get("Linkedid"), block.get("DestLinkedid")].contains(&id.as_str())
             && missing.remove(event)
@@ -92,11 +92,11 @@ impl Examination {
         }
     }
 
-    pub fn deadline(&self) -> Option<Moment> {
+    pub fn deadline(&self) -> Option<Timestamp> {
         self.call.as_ref().map(|(_, until, _)| *until)
     }
 
-    pub fn tick(&mut self, now: Moment) {
+    pub fn tick(&mut self, now: Timestamp) {
         if let Some((.., missing)) = self.call.take_if(|(_, until, _)| *until <= now) {
             self.report(Finding::MissingEvents(missing.into_iter().collect()));
         }

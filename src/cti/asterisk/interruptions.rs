@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use lyncpin_proto::csta::ConnectionId;
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 
 use super::channel::{Channel, ChannelId, Stage};
 use super::channels::Channels;
@@ -21,13 +21,13 @@ const CHECK_AFTER_MS: u64 = 200;
 #[derive(Debug, Default)]
 pub struct Interruptions {
     /// When to check which call of which device. An entry lasts only while its call is on hold.
-    due: BTreeSet<(Moment, Arc<str>, ChannelId)>,
+    due: BTreeSet<(Timestamp, Arc<str>, ChannelId)>,
     /// The invoke ids of these jobs count down from the last one, which the link never reaches.
     jobs: u64,
 }
 
 impl Interruptions {
-    pub fn on_hangup(&mut self, ended: &Channel, channels: &Channels, now: Moment) {
+    pub fn on_hangup(&mut self, ended: &Channel, channels: &Channels, now: Timestamp) {
         if let Some(device) = ended.device()
             && let Some(held) = channels.of_device(device).find(|held| interrupts(&ended.call, &held.call))
         {
@@ -40,7 +40,7 @@ impl Interruptions {
         self.due.retain(|(_, device, call)| !devices.contains(device) || is_held(channels, device, call));
     }
 
-    pub fn deadline(&self) -> Option<Moment> {
+    pub fn deadline(&self) -> Option<Timestamp> {
         self.due.first().map(|(at, ..)| *at)
     }
 }
@@ -51,7 +51,7 @@ fn is_held(channels: &Channels, device: &str, call: &str) -> bool {
 
 impl AsteriskDriver {
     /// Waits until the phone is free, and this node serves it.
-    pub(super) fn resume_interrupted(&mut self, now: Moment, outputs: &mut Vec<Output>) {
+    pub(super) fn resume_interrupted(&mut self, now: Timestamp, outputs: &mut Vec<Output>) {
         while self.interruptions.deadline().is_some_and(|at| at <= now)
             && let Some((_, device, call)) = self.interruptions.due.pop_first()
         {

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use lyncpin_proto::csta::{ConnectionId, Failure, Outcome, Service};
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::link::InvokeId;
 
 use super::Output;
@@ -183,7 +183,7 @@ pub struct Job {
     /// The first refusal among the actions of this step.
     pub refusal: Option<Refusal>,
     /// Deadline of the current step, if it has one.
-    pub until: Option<Moment>,
+    pub until: Option<Timestamp>,
     pub on_failure: Vec<Action>,
     /// The calls that a failure must not leave on hold.
     pub held: Vec<ConnectionId>,
@@ -237,7 +237,7 @@ impl Job {
     }
 
     /// Replaces the remaining steps by those that undo the service. They begin with the next tick.
-    pub fn undo(&mut self, failure: Failure, now: Moment) {
+    pub fn undo(&mut self, failure: Failure, now: Timestamp) {
         let on_failure = std::mem::take(&mut self.on_failure);
         self.plan_again(on_failure, now);
         self.failure = Some(failure);
@@ -245,14 +245,14 @@ impl Job {
     }
 
     /// Drops the remaining steps, and refuses the service at this time.
-    pub fn fail_at(&mut self, failure: Failure, at: Moment) {
+    pub fn fail_at(&mut self, failure: Failure, at: Timestamp) {
         self.steps = [Step::Pause(0)].into();
         self.until = Some(at);
         self.finish = Some(Finish::Is(Outcome::Failed(failure)));
     }
 
     /// Drops the remaining steps. With the next tick, it sends these actions and makes a new plan.
-    fn plan_again(&mut self, actions: Vec<Action>, now: Moment) {
+    fn plan_again(&mut self, actions: Vec<Action>, now: Timestamp) {
         self.steps = [Step::Pause(0), Step::Try(actions), Step::Replan].into();
         self.until = Some(now);
         self.finish = None;
@@ -276,7 +276,7 @@ impl Job {
     }
 
     /// Repeats the call that the phone has refused as busy, or makes a plan for a phone that takes only one call.
-    pub fn go_on_after_busy(&mut self, id: &ChannelId, now: Moment) {
+    pub fn go_on_after_busy(&mut self, id: &ChannelId, now: Timestamp) {
         self.busy_after = Some(self.sent);
         if self.repeats_left == 0 {
             return self.plan_again(Vec::new(), now);
@@ -289,7 +289,7 @@ impl Job {
     }
 
     /// Writes the actions, and waits for their responses.
-    pub fn send(&mut self, invoke_id: InvokeId, actions: Vec<Action>, now: Moment) -> Output {
+    pub fn send(&mut self, invoke_id: InvokeId, actions: Vec<Action>, now: Timestamp) -> Output {
         let mut bytes = Vec::new();
         for action in &actions {
             self.sent += 1;

@@ -1,7 +1,7 @@
 //! Executes services step by step.
 
 use lyncpin_proto::csta::{Event, Failure, Outcome, Service};
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 
 use super::actions::{ANSWERS, read};
 use super::availability::SHUTTING_DOWN;
@@ -16,21 +16,21 @@ use super::setting_changes::Occasion;
 use super::{AsteriskDriver, Output, Received, InvokeId};
 
 impl AsteriskDriver {
-    pub(super) fn begin(&mut self, invoke_id: InvokeId, job: Job, now: Moment, outputs: &mut Vec<Output>) {
+    pub(super) fn begin(&mut self, invoke_id: InvokeId, job: Job, now: Timestamp, outputs: &mut Vec<Output>) {
         outputs.extend(ParkingLots::query_for(&job.service));
         self.jobs.insert(invoke_id, job);
         self.advance(invoke_id, now, outputs);
     }
 
     /// Continues the services that wait for a change of one of these channels.
-    pub(super) fn continue_jobs(&mut self, channels: &[ChannelId], now: Moment, outputs: &mut Vec<Output>) {
+    pub(super) fn continue_jobs(&mut self, channels: &[ChannelId], now: Timestamp, outputs: &mut Vec<Output>) {
         let waits = |job: &Job| job.goal().is_some_and(|goal| channels.iter().any(|channel| goal.concerns(channel)));
         let waiting: Vec<InvokeId> = self.jobs.iter().filter(|(_, job)| waits(job)).map(|(invoke_id, _)| *invoke_id).collect();
         waiting.into_iter().for_each(|invoke_id| self.advance(invoke_id, now, outputs));
     }
 
     /// Executes steps until one has to wait.
-    fn advance(&mut self, invoke_id: InvokeId, now: Moment, outputs: &mut Vec<Output>) {
+    fn advance(&mut self, invoke_id: InvokeId, now: Timestamp, outputs: &mut Vec<Output>) {
         while let Some(job) = self.jobs.get_mut(&invoke_id).filter(|job| job.open.is_empty()) {
             let Some(step) = job.steps.front_mut() else { return self.finish(invoke_id, now, outputs) };
             let timeout_ms = match step {
@@ -84,7 +84,7 @@ impl AsteriskDriver {
     }
 
     /// Replaces the step `Replan`, which is the only one left, by the plan or by what the plan waits for.
-    fn plan(&mut self, invoke_id: InvokeId, now: Moment, outputs: &mut Vec<Output>) {
+    fn plan(&mut self, invoke_id: InvokeId, now: Timestamp, outputs: &mut Vec<Output>) {
         let Some(job) = self.jobs.get(&invoke_id) else { return };
         let (link, channels, phones, answers) = (&self.link, &self.channels, &self.phones, &job.answers);
         let missing = &self.login.missing_modules;
@@ -126,7 +126,7 @@ impl AsteriskDriver {
         invoke_id: InvokeId,
         number: u32,
         value: Result<&str, &str>,
-        now: Moment,
+        now: Timestamp,
         outputs: &mut Vec<Output>,
     ) {
         let Some(job) = self.jobs.get_mut(&invoke_id) else { return };
@@ -168,14 +168,14 @@ impl AsteriskDriver {
         }
     }
 
-    pub(super) fn refused_as_busy(&mut self, id: &ChannelId, now: Moment) {
+    pub(super) fn refused_as_busy(&mut self, id: &ChannelId, now: Timestamp) {
         if let Some(job) = self.jobs.values_mut().find(|job| job.survives_busy(id)) {
             job.go_on_after_busy(id, now);
         }
     }
 
     /// Handles `OriginateResponse`. If it reports a failure and the channel does not exist, there is no call.
-    pub(super) fn originated(&mut self, block: &Block, now: Moment, outputs: &mut Vec<Output>) {
+    pub(super) fn originated(&mut self, block: &Block, now: Timestamp, outputs: &mut Vec<Output>) {
         let Some((invoke_id, number)) = invoke_id_of(block.get("ActionID")) else { return };
         let id = ChannelId::from(block.get("Uniqueid"));
         let is_missing = block.get("Response") != "Success" && self.channels.get(&id).is_none();
@@ -193,7 +193,7 @@ impl AsteriskDriver {
         }
     }
 
-    pub(super) fn jobs_overdue(&mut self, now: Moment, outputs: &mut Vec<Output>) {
+    pub(super) fn jobs_overdue(&mut self, now: Timestamp, outputs: &mut Vec<Output>) {
         let is_due = |job: &Job| job.until.is_some_and(|until| until <= now);
         let due: Vec<InvokeId> = self.jobs.iter().filter(|(_, job)| is_due(job)).map(|(invoke_id, _)| *invoke_id).collect();
         for invoke_id in due {
@@ -214,7 +214,7 @@ impl AsteriskDriver {
         }
     }
 
-    fn fall_back(&mut self, invoke_id: InvokeId, fallback: Fallback, now: Moment, outputs: &mut Vec<Output>) {
+    fn fall_back(&mut self, invoke_id: InvokeId, fallback: Fallback, now: Timestamp, outputs: &mut Vec<Output>) {
         match (fallback, self.jobs.get_mut(&invoke_id)) {
             (Ok(steps), Some(job)) => job.insert(steps),
             (Err(refusal), _) => self.fail(invoke_id, refusal, now, outputs),
@@ -224,7 +224,7 @@ impl AsteriskDriver {
     }
 
     /// Refuses the service, after undoing the steps that it has taken.
-    fn fail(&mut self, invoke_id: InvokeId, refusal: Refusal, now: Moment, outputs: &mut Vec<Output>) {
+    fn fail(&mut self, invoke_id: InvokeId, refusal: Refusal, now: Timestamp, outputs: &mut Vec<Output>) {
         let Some(job) = self.jobs.get_mut(&invoke_id) else { return };
         outputs.extend(refusal.advice.map(Output::Advise));
         if job.failure.is_none() && job.has_steps_to_undo() {
@@ -236,7 +236,7 @@ impl AsteriskDriver {
     }
 
     /// The service has timed out. The last action that was sent may still take effect.
-    pub(super) fn give_up(&mut self, invoke_id: InvokeId, now: Moment) {
+    pub(super) fn give_up(&mut self, invoke_id: InvokeId, now: Timestamp) {
         match self.jobs.get_mut(&invoke_id) {
             Some(job) if job.has_steps_to_undo() => {
                 job.is_abandoned = true;
@@ -246,7 +246,7 @@ impl AsteriskDriver {
         }
     }
 
-    fn finish(&mut self, invoke_id: InvokeId, now: Moment, outputs: &mut Vec<Output>) {
+    fn finish(&mut self, invoke_id: InvokeId, now: Timestamp, outputs: &mut Vec<Output>) {
         let Some(Job { service, occasion, finish: Some(finish), is_abandoned: false, .. }) = self.jobs.remove(&invoke_id)
         else {
             return;

@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use lyncpin_proto::config::Secret;
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::link::LoginRefusal;
 use md5::{Digest, Md5};
 
@@ -52,7 +52,7 @@ pub struct Login {
     /// The link has requested the status and waits for the answer.
     is_awaited: bool,
     /// Deadline of `FullyBooted`.
-    boots_until: Option<Moment>,
+    boots_until: Option<Timestamp>,
 }
 
 impl Login {
@@ -61,7 +61,7 @@ impl Login {
         Self { reports_boot: self.reports_boot, ..Self::default() }
     }
 
-    pub fn send_own(&mut self, request: LinkRequest, now: Moment) -> Option<Output> {
+    pub fn send_own(&mut self, request: LinkRequest, now: Timestamp) -> Option<Output> {
         let (action, id) = match request {
             LinkRequest::Login => {
                 self.boots_until = (!self.reports_boot).then(|| now.after_ms(BOOT_TIMEOUT_MS));
@@ -75,7 +75,7 @@ impl Login {
         Some(Output::Write(action.written(id)))
     }
 
-    pub fn answered(&mut self, id: &str, block: &Block, _: Moment) -> Option<Output> {
+    pub fn answered(&mut self, id: &str, block: &Block, _: Timestamp) -> Option<Output> {
         let is_success = block.get("Response") == "Success";
         match id {
             LOGIN if is_success => {
@@ -144,11 +144,11 @@ impl Login {
         std::mem::take(&mut self.is_awaited).then_some(Output::Received(Received::Status(SystemStatus::Usable)))
     }
 
-    pub fn deadline(&self) -> Option<Moment> {
+    pub fn deadline(&self) -> Option<Timestamp> {
         self.boots_until
     }
 
-    pub fn tick(&mut self, now: Moment, outputs: &mut Vec<Output>) {
+    pub fn tick(&mut self, now: Timestamp, outputs: &mut Vec<Output>) {
         if self.boots_until.is_some_and(|until| until <= now) {
             outputs.push(Output::Advise(NO_BOOT_EVENT));
             outputs.push(self.check_modules());

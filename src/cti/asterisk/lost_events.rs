@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::link::Unreadable;
 
 use super::actions::{NORMAL_CLEARING, read_on};
@@ -23,16 +23,16 @@ const HANGUP_WITHIN_MS: u64 = 10_000;
 /// Finds the channels whose `Hangup` was lost. A standby needs that too, or a takeover would show their calls again.
 #[derive(Debug, Default)]
 pub struct MissingChannels {
-    next_round: Option<Moment>,
+    next_round: Option<Timestamp>,
     /// The rest of this round. One query is open at a time, so that no service waits behind many.
     unrequested: Vec<ChannelId>,
     is_querying: bool,
     /// The channels that Asterisk no longer has, and when each ends.
-    ends_at: BTreeMap<ChannelId, Moment>,
+    ends_at: BTreeMap<ChannelId, Timestamp>,
 }
 
 impl MissingChannels {
-    pub fn deadline(&self) -> Option<Moment> {
+    pub fn deadline(&self) -> Option<Timestamp> {
         self.ends_at.values().min().copied()
     }
 
@@ -66,12 +66,12 @@ pub fn unreadable(event: &str, block: &Block) -> Option<Output> {
 
 impl AsteriskDriver {
     /// Called for all that arrives. On an idle link that is the heartbeat's answer.
-    pub(super) fn query_channels_if_due(&mut self, now: Moment) -> Option<Output> {
+    pub(super) fn query_channels_if_due(&mut self, now: Timestamp) -> Option<Output> {
         let due = *self.missing_channels.next_round.get_or_insert(now.after_ms(ROUND_MS));
         if now < due { None } else { self.query_channels(now) }
     }
 
-    fn query_channels(&mut self, now: Moment) -> Option<Output> {
+    fn query_channels(&mut self, now: Timestamp) -> Option<Output> {
         let missing = &mut self.missing_channels;
         if missing.is_querying {
             return None;
@@ -83,12 +83,12 @@ impl AsteriskDriver {
     }
 
     /// A `Hangup` without an id begins a round at once.
-    pub(super) fn note_hangup(&mut self, id: &str, now: Moment) -> Option<Output> {
+    pub(super) fn note_hangup(&mut self, id: &str, now: Timestamp) -> Option<Output> {
         self.missing_channels.ends_at.remove(id);
         if id.is_empty() { self.query_channels(now) } else { None }
     }
 
-    pub(super) fn existence_answered(&mut self, kind: &str, id: &str, block: &Block, now: Moment) -> Option<Output> {
+    pub(super) fn existence_answered(&mut self, kind: &str, id: &str, block: &Block, now: Timestamp) -> Option<Output> {
         // The channel may have been renamed, or another one may have its name.
         if kind == NAME_EXISTS && block.get("Value") != id {
             return Some(query(read_on(id, "UNIQUEID"), ID_EXISTS, id));
@@ -99,7 +99,7 @@ impl AsteriskDriver {
         self.missing_channels.query_next(&self.channels)
     }
 
-    pub(super) fn end_missing_channels(&mut self, now: Moment, outputs: &mut Vec<Output>) {
+    pub(super) fn end_missing_channels(&mut self, now: Timestamp, outputs: &mut Vec<Output>) {
         let due = self.missing_channels.ends_at.iter().filter(|(_, at)| **at <= now);
         for id in Vec::from_iter(due.map(|(id, _)| id.clone())) {
             let hangup = Block::new(format!("Event: Hangup\r\nUniqueid: {id}\r\nCause: {NORMAL_CLEARING}"));

@@ -56,7 +56,7 @@ use std::collections::BTreeMap;
 use lyncpin_proto::alert::Alert;
 use lyncpin_proto::config::{Cti, Secret, TalkEvents};
 use lyncpin_proto::csta::{FORWARDING_TYPES, Failure, Outcome, Service};
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::link::{LinkRequest, Received, SystemStatus, InvokeId};
 use lyncpin_proto::machine::whole_call::CallNews;
 use tokio::sync::mpsc;
@@ -117,7 +117,7 @@ pub struct AsteriskDriver {
     /// See [`Driver::expect_other_servers`].
     has_other_servers: bool,
     /// Until then, Asterisk may not have checked a qualified phone since its start.
-    first_checks_until: Moment,
+    first_checks_until: Timestamp,
     /// Kept across connections.
     phones: Phones,
     survey: Survey,
@@ -151,7 +151,7 @@ impl AsteriskDriver {
             monitors: Monitors::default(),
             silent_phones: SilentPhones::default(),
             has_other_servers: false,
-            first_checks_until: Moment(0),
+            first_checks_until: Timestamp(0),
             phones: Phones::default(),
             survey: Survey::default(),
             dial_context: DialContext::new(link.context_for_all()),
@@ -183,7 +183,7 @@ impl AsteriskDriver {
     }
 
     /// Reads recorded events, with a monitor on each endpoint that opens a channel.
-    pub(crate) fn replay(&mut self, bytes: &[u8], now: Moment) -> Result<Vec<Output>, LinkBroken> {
+    pub(crate) fn replay(&mut self, bytes: &[u8], now: Timestamp) -> Result<Vec<Output>, LinkBroken> {
         let mut outputs = Vec::new();
         self.monitors.tick(&self.channels, now, &mut outputs);
         // A recording has no greeting, or its substitute as a line of the first message.
@@ -209,7 +209,7 @@ impl AsteriskDriver {
         outputs
     }
 
-    fn interpret(&mut self, block: &Block, now: Moment, outputs: &mut Vec<Output>) {
+    fn interpret(&mut self, block: &Block, now: Timestamp, outputs: &mut Vec<Output>) {
         let event = block.get("Event");
         let id = block.get("ActionID");
         if let Some(examination) = &mut self.examination {
@@ -262,7 +262,7 @@ impl AsteriskDriver {
     }
 
     /// Applies an event to the channels, and passes the change to the monitors, the whole calls and the jobs.
-    fn channel_event(&mut self, event: &str, block: &Block, now: Moment, outputs: &mut Vec<Output>) {
+    fn channel_event(&mut self, event: &str, block: &Block, now: Timestamp, outputs: &mut Vec<Output>) {
         // Its readable parts still apply.
         outputs.extend(lost_events::unreadable(event, block));
         if let "DialBegin" | "Hangup" = event {
@@ -337,7 +337,7 @@ impl AsteriskDriver {
         }
     }
 
-    fn changed(&mut self, change: &Change, now: Moment, outputs: &mut Vec<Output>) {
+    fn changed(&mut self, change: &Change, now: Timestamp, outputs: &mut Vec<Output>) {
         self.monitors.changed(&self.channels, change, now, outputs);
         if let Some(whole_calls) = &mut self.whole_calls {
             whole_calls.changed(change, &self.channels, now, outputs);
@@ -390,7 +390,7 @@ impl AsteriskDriver {
     }
 
     /// The first list of channels is complete. The ping after the queries about them completes the log-in.
-    fn listed(&mut self, now: Moment, outputs: &mut Vec<Output>) {
+    fn listed(&mut self, now: Timestamp, outputs: &mut Vec<Output>) {
         let listed = self.channels.end_list();
         for id in &listed.channels {
             self.check_later(id, now);
@@ -404,7 +404,7 @@ impl AsteriskDriver {
         outputs.push(Output::Write(Action::new("Ping").written(login::LISTED)));
     }
 
-    fn context_checked(&mut self, block: &Block, now: Moment) {
+    fn context_checked(&mut self, block: &Block, now: Timestamp) {
         self.dial_context.answered(block.get("Value"), now);
         if let (Some(examination), Some(fault)) = (&self.examination, self.dial_context.fault()) {
             examination.report(Finding::NoContext(fault));
@@ -412,7 +412,7 @@ impl AsteriskDriver {
     }
 
     /// A query of the survey is answered or refused.
-    fn surveyed(&mut self, now: Moment, outputs: &mut Vec<Output>) {
+    fn surveyed(&mut self, now: Timestamp, outputs: &mut Vec<Output>) {
         if let Some(listed) = self.survey.answered(now) {
             // An old Asterisk lists no phones of its own SIP driver.
             let mut phones = self.phones.extensions(|phone| listed.is_empty() || listed.contains(phone));
@@ -422,7 +422,7 @@ impl AsteriskDriver {
     }
 
     /// Routes a response by its ActionID. That of a query is its kind, a slash, and its channel or device.
-    fn answered(&mut self, id: &str, block: &Block, now: Moment, outputs: &mut Vec<Output>) {
+    fn answered(&mut self, id: &str, block: &Block, now: Timestamp, outputs: &mut Vec<Output>) {
         if id == login::BRIDGES {
             return self.channels.begin_list();
         }
@@ -508,7 +508,7 @@ impl AsteriskDriver {
         }
     }
 
-    fn login_answered(&mut self, id: &str, block: &Block, now: Moment, outputs: &mut Vec<Output>) {
+    fn login_answered(&mut self, id: &str, block: &Block, now: Timestamp, outputs: &mut Vec<Output>) {
         outputs.extend(self.login.answered(id, block, now));
         if id == login::MODULES_CHECKED {
             outputs.extend(self.dial_context.query());
@@ -562,7 +562,7 @@ impl Driver for AsteriskDriver {
         invoke_id: InvokeId,
         service: &Service,
         extension: &str,
-        now: Moment,
+        now: Timestamp,
     ) -> Result<Vec<Output>, EncodeError> {
         let mut outputs = Vec::new();
         self.begin(invoke_id, Job::new(service.clone()).on(Occasion::Copy(extension.to_owned())), now, &mut outputs);
@@ -581,7 +581,7 @@ impl Driver for AsteriskDriver {
         self.whole_calls.as_mut().map(WholeCalls::take_news).unwrap_or_default()
     }
 
-    fn received(&mut self, bytes: &[u8], now: Moment) -> Result<Vec<Output>, LinkBroken> {
+    fn received(&mut self, bytes: &[u8], now: Timestamp) -> Result<Vec<Output>, LinkBroken> {
         let mut outputs = Vec::new();
         for block in self.reader.received(bytes)? {
             self.interpret(&block, now, &mut outputs);
@@ -591,11 +591,11 @@ impl Driver for AsteriskDriver {
         Ok(self.finish_outputs(outputs))
     }
 
-    fn send_own(&mut self, request: LinkRequest, now: Moment) -> Result<Vec<Output>, EncodeError> {
+    fn send_own(&mut self, request: LinkRequest, now: Timestamp) -> Result<Vec<Output>, EncodeError> {
         Ok(self.login.send_own(request, now).into_iter().collect())
     }
 
-    fn send(&mut self, invoke_id: InvokeId, service: &Service, now: Moment) -> Result<Vec<Output>, EncodeError> {
+    fn send(&mut self, invoke_id: InvokeId, service: &Service, now: Timestamp) -> Result<Vec<Output>, EncodeError> {
         let outcome = match service {
             Service::RequestSystemStatus { .. } => Outcome::RequestSystemStatus { system_status: "normal".to_owned() },
             Service::GetCstaFeatures { line: None } => {
@@ -623,7 +623,7 @@ impl Driver for AsteriskDriver {
         Ok(self.finish_outputs(vec![Output::Received(Received::Answer { invoke_id, outcome })]))
     }
 
-    fn abandon(&mut self, invoke_id: InvokeId, now: Moment) {
+    fn abandon(&mut self, invoke_id: InvokeId, now: Timestamp) {
         self.doubt.timed_out(invoke_id);
         self.give_up(invoke_id, now);
     }
@@ -638,7 +638,7 @@ impl Driver for AsteriskDriver {
         })
     }
 
-    fn deadline(&self) -> Option<Moment> {
+    fn deadline(&self) -> Option<Timestamp> {
         let deadlines = [
             self.jobs.values().filter_map(|job| job.until).min(),
             self.monitors.deadline(),
@@ -656,7 +656,7 @@ impl Driver for AsteriskDriver {
         deadlines.into_iter().flatten().min()
     }
 
-    fn tick(&mut self, now: Moment) -> Result<Vec<Output>, LinkBroken> {
+    fn tick(&mut self, now: Timestamp) -> Result<Vec<Output>, LinkBroken> {
         let mut outputs = Vec::new();
         self.login.tick(now, &mut outputs);
         outputs.extend(self.survey.tick(now));

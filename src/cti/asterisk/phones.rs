@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::phone_book::NamedPhone;
 use lyncpin_proto::machine::transaction::fingerprint;
 use lyncpin_proto::machine::user_list::PERSON_CHARS_MAX;
@@ -94,7 +94,7 @@ struct Phone {
     /// User agents that have had calls at this endpoint, and whether they offered remote control.
     models: Vec<(Box<str>, bool)>,
     /// Fingerprints of the addresses and headers that were read, with the time.
-    read: Vec<(u64, Moment)>,
+    read: Vec<(u64, Timestamp)>,
 }
 
 impl Phone {
@@ -156,7 +156,7 @@ impl Phones {
 
     /// Whether to read this header of the phone at this address. Asterisk's header functions do not guard against a
     /// channel that ends while they run, so they must not run in each call.
-    pub fn begins_to_read(&mut self, device: &str, address: &str, header: &str, now: Moment) -> bool {
+    pub fn begins_to_read(&mut self, device: &str, address: &str, header: &str, now: Timestamp) -> bool {
         let Some(Phone { read, .. }) = self.phone(device) else { return false };
         let print = fingerprint(format!("{address} {header}").as_bytes());
         read.retain(|(_, at)| now < at.after_ms(READ_AGAIN_AFTER_MS));

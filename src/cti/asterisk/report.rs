@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use lyncpin_proto::csta::{ConnectionId, ConnectionListItem, DeviceRef, EventBody, LocalState, RedirectionRef};
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::call::Calls;
 use lyncpin_proto::machine::dial_plan::Origin;
 use lyncpin_proto::machine::reconcile::reconcile;
@@ -31,7 +31,7 @@ pub struct Ending {
     /// The number to which the call was sent instead.
     pub sent_to: Option<Arc<str>>,
     /// When the phone stopped ringing.
-    pub at: Option<Moment>,
+    pub at: Option<Timestamp>,
 }
 
 /// Collects the events for one device.

@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::dial_plan::Origin;
 
 /// An application that may run before or after the answer counts as an answer after this time.
@@ -74,7 +74,7 @@ pub struct Route {
     /// The conversation that this route led to has ended.
     pub is_over: bool,
     /// Since when applications run that leave the progress open.
-    unclear_since: Option<Moment>,
+    unclear_since: Option<Timestamp>,
     /// The last check found no application.
     was_idle: bool,
 }
@@ -114,7 +114,7 @@ impl Route {
     }
 
     /// The channel is up, and runs this application.
-    pub fn runs(&mut self, application: &str, data: &str, now: Moment) {
+    pub fn runs(&mut self, application: &str, data: &str, now: Timestamp) {
         let application = application.to_ascii_lowercase();
         let is_idle = application.is_empty() || application.starts_with("appdial");
         let was_idle = std::mem::replace(&mut self.was_idle, is_idle);
@@ -149,7 +149,7 @@ impl Route {
     }
 
     /// For a call that was running before the link came up.
-    pub fn began(&mut self, at: Moment) {
+    pub fn began(&mut self, at: Timestamp) {
         self.unclear_since = Some(at);
     }
 
@@ -191,7 +191,7 @@ mod tests {
         let mut route = Route { refusal, ..Route::to("900") };
         for (at, call) in (0..).zip(applications) {
             let (application, data) = call.split_once(' ').unwrap_or((call, ""));
-            route.runs(application, data, Moment(at * 3_000));
+            route.runs(application, data, Timestamp(at * 3_000));
         }
         route.progress
     }

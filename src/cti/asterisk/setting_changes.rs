@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 use lyncpin_proto::config::AstDb;
 use lyncpin_proto::csta::{Outcome, Service};
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::link::InvokeId;
 
 use super::AsteriskDriver;
@@ -116,7 +116,7 @@ pub fn dialler_of_code(channel: &Channel) -> Option<String> {
 impl AsteriskDriver {
     /// Reads the settings of a phone whose feature code begins or has ended. FreePBX's codes wait a second before they
     /// store. Another dial plan may be faster than the first reading, so there that is compared too.
-    pub(super) fn read_settings(&mut self, device: String, has_ended: bool, now: Moment, outputs: &mut Vec<Output>) {
+    pub(super) fn read_settings(&mut self, device: String, has_ended: bool, now: Timestamp, outputs: &mut Vec<Output>) {
         let is_baseline = !has_ended && (self.link.astdb.is_auto() || self.link.astdb == AstDb::freepbx());
         for service in [Service::GetForwarding { device: device.clone() }, Service::GetDoNotDisturb { device }] {
             let Some(changes) = &mut self.setting_changes else { return };

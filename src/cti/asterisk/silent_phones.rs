@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use lyncpin_proto::csta::Failure;
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 
 use super::actions::{hang_up, read_on};
 use super::block::{Action, Block};
@@ -43,10 +43,10 @@ const READ_EVERY_MS: u64 = 3_000;
 /// The calls that wait for a phone's first response, and the phones that have given none.
 #[derive(Debug, Default)]
 pub struct SilentPhones {
-    awaited: BTreeSet<(Moment, ChannelId)>,
+    awaited: BTreeSet<(Timestamp, ChannelId)>,
     phones: BTreeMap<Arc<str>, Registrations>,
     /// When to read the registrations again.
-    next_round: Option<Moment>,
+    next_round: Option<Timestamp>,
 }
 
 /// The reading of one silent phone's registrations. It has one open query at a time.
@@ -59,7 +59,7 @@ struct Registrations {
 }
 
 impl SilentPhones {
-    pub fn deadline(&self) -> Option<Moment> {
+    pub fn deadline(&self) -> Option<Timestamp> {
         self.awaited.first().map(|(at, _)| *at).into_iter().chain(self.next_round).min()
     }
 }
@@ -70,7 +70,7 @@ fn is_from_client(channel: &Channel) -> bool {
 
 impl AsteriskDriver {
     /// Follows a channel's event. It must precede the reports to the monitors and the jobs.
-    pub(super) fn follow_responses(&mut self, block: &Block, change: &Change, now: Moment, out: &mut Vec<Output>) {
+    pub(super) fn follow_responses(&mut self, block: &Block, change: &Change, now: Timestamp, out: &mut Vec<Output>) {
         if !self.has_other_servers {
             return;
         }
@@ -91,7 +91,7 @@ impl AsteriskDriver {
         }
     }
 
-    fn note_silence(&mut self, ended: &Channel, now: Moment, outputs: &mut Vec<Output>) {
+    fn note_silence(&mut self, ended: &Channel, now: Timestamp, outputs: &mut Vec<Output>) {
         let goal = Goal::Acknowledged(ended.id.clone());
         if let Some(job) = self.jobs.values_mut().find(|job| job.goal() == Some(&goal)) {
             // The session can move only when the end of the call is reported.
@@ -132,7 +132,7 @@ impl AsteriskDriver {
         }
     }
 
-    pub(super) fn check_silent_phones(&mut self, now: Moment, outputs: &mut Vec<Output>) {
+    pub(super) fn check_silent_phones(&mut self, now: Timestamp, outputs: &mut Vec<Output>) {
         while self.silent_phones.awaited.first().is_some_and(|(at, _)| *at <= now)
             && let Some((_, id)) = self.silent_phones.awaited.pop_first()
         {
@@ -164,7 +164,7 @@ impl AsteriskDriver {
     }
 
     /// `None`: Asterisk has refused the query. The next round repeats it.
-    pub(super) fn registration_read(&mut self, device: &str, value: Option<&str>, now: Moment, out: &mut Vec<Output>) {
+    pub(super) fn registration_read(&mut self, device: &str, value: Option<&str>, now: Timestamp, out: &mut Vec<Output>) {
         let Some(registrations) = self.silent_phones.phones.get_mut(device) else { return };
         if let Some((query, value)) = registrations.query.take().zip(value) {
             registrations.answers.insert(query, value.to_owned());
@@ -173,7 +173,7 @@ impl AsteriskDriver {
     }
 
     /// Sends the next query, or compares the answers with the first ones.
-    fn read_registrations(&mut self, device: &str, now: Moment, outputs: &mut Vec<Output>) {
+    fn read_registrations(&mut self, device: &str, now: Timestamp, outputs: &mut Vec<Output>) {
         let Some(registrations) = self.silent_phones.phones.get_mut(device).filter(|one| one.query.is_none()) else {
             return;
         };

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use lyncpin_proto::csta::{CallInSnapshot, ConnectionId, DeviceRef, Failure, Outcome, PartyInSnapshot};
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 
 use super::block::Action;
 use super::originated::Purpose;
@@ -32,12 +32,12 @@ impl Doubt {
 
 impl AsteriskDriver {
     /// The calls as last reported to the device's monitors, so that the next event continues from there.
-    fn legs_of(&self, device: &str, now: Moment) -> Legs {
+    fn legs_of(&self, device: &str, now: Timestamp) -> Legs {
         self.monitors.reported(device).cloned().unwrap_or_else(|| view(&self.channels, device, now).legs)
     }
 
     /// Returns the answer, or the ping for which it waits.
-    pub(super) fn begin_snapshot(&mut self, invoke_id: InvokeId, device: &str, now: Moment) -> Output {
+    pub(super) fn begin_snapshot(&mut self, invoke_id: InvokeId, device: &str, now: Timestamp) -> Output {
         if self.doubt.has_timed_out {
             self.doubt.waiting.insert(invoke_id, device.to_owned());
             return query(Action::new("Ping"), SNAPSHOT, &invoke_id.0.to_string());
@@ -46,14 +46,14 @@ impl AsteriskDriver {
     }
 
     /// Asterisk has answered the ping of the snapshot with this invoke id. `None`: that snapshot has timed out.
-    pub(super) fn confirm_snapshot(&mut self, invoke_id: &str, now: Moment) -> Option<Output> {
+    pub(super) fn confirm_snapshot(&mut self, invoke_id: &str, now: Timestamp) -> Option<Output> {
         let invoke_id = InvokeId(invoke_id.parse().ok()?);
         let device = self.doubt.waiting.remove(&invoke_id)?;
         self.doubt.has_timed_out = false;
         Some(self.begin_snapshot(invoke_id, &device, now))
     }
 
-    pub(super) fn snapshot_device(&self, device: &str, now: Moment) -> Outcome {
+    pub(super) fn snapshot_device(&self, device: &str, now: Timestamp) -> Outcome {
         let listed = |(id, leg): (String, super::view::Leg)| CallInSnapshot {
             connection: ConnectionId::new(id, device),
             states: std::iter::once(leg.call.local).chain(leg.call.parties.into_values()).collect(),
@@ -62,7 +62,7 @@ impl AsteriskDriver {
         Outcome::SnapshotDevice { calls, service_xref: None }
     }
 
-    pub(super) fn snapshot_call(&self, call: &ConnectionId, now: Moment) -> Outcome {
+    pub(super) fn snapshot_call(&self, call: &ConnectionId, now: Timestamp) -> Outcome {
         let Some(leg) = self.legs_of(&call.device, now).remove(&call.call) else {
             return Outcome::Failed(Failure::invalid_call_id());
         };

@@ -10,7 +10,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 
 use super::actions::set_on;
 use super::block::{Action, Block};
@@ -81,17 +81,17 @@ enum Duty {
 
 #[derive(Debug, Default)]
 pub struct StandIns {
-    due: BTreeSet<(Moment, Duty)>,
+    due: BTreeSet<(Timestamp, Duty)>,
 }
 
 impl StandIns {
-    pub fn on_hangup(&mut self, ended: &Channel, now: Moment) {
+    pub fn on_hangup(&mut self, ended: &Channel, now: Timestamp) {
         if let (Some(device), Some(Purpose::Call(_) | Purpose::Replaces(_))) = (ended.device(), ended.purpose()) {
             self.add(now.after_ms(ENDS_WITHIN_MS), Duty::Release(device.clone()));
         }
     }
 
-    pub fn on_parked(&mut self, event: &Block, now: Moment) {
+    pub fn on_parked(&mut self, event: &Block, now: Timestamp) {
         let parker = event.get("ParkerDialString").strip_prefix("Local/").and_then(|name| name.split_once('@'));
         if let (Some((device, CONTEXT)), Ok(timeout_s)) = (parker, event.get("ParkingTimeout").parse::<u32>()) {
             let delay_ms = (u64::from(timeout_s) * 1000).saturating_sub(BEFORE_RETURN_MS);
@@ -99,17 +99,17 @@ impl StandIns {
         }
     }
 
-    fn add(&mut self, at: Moment, duty: Duty) {
+    fn add(&mut self, at: Timestamp, duty: Duty) {
         if self.due.len() < DUTIES_MAX {
             self.due.insert((at, duty));
         }
     }
 
-    pub fn deadline(&self) -> Option<Moment> {
+    pub fn deadline(&self) -> Option<Timestamp> {
         self.due.first().map(|(at, _)| *at)
     }
 
-    pub fn tick(&mut self, channels: &mut Channels, now: Moment) -> Vec<Action> {
+    pub fn tick(&mut self, channels: &mut Channels, now: Timestamp) -> Vec<Action> {
         let mut actions = Vec::new();
         while self.deadline().is_some_and(|at| at <= now)
             && let Some((_, duty)) = self.due.pop_first()

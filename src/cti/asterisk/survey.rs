@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 
 use super::Output;
 use super::block::{Action, Block};
@@ -26,10 +26,10 @@ const PHONES_MAX: usize = 20_000;
 #[derive(Debug, Default)]
 pub struct Survey {
     /// When the next round may begin.
-    due: Option<Moment>,
+    due: Option<Timestamp>,
     /// A query is open until `until`, or else the next one follows then.
     is_pending: bool,
-    until: Option<Moment>,
+    until: Option<Timestamp>,
     waiting: Vec<Arc<str>>,
     /// The phone of the open query.
     pending: Option<Arc<str>>,
@@ -46,19 +46,19 @@ impl Survey {
     }
 
     /// The link has logged in.
-    pub fn begin(&mut self, now: Moment) {
+    pub fn begin(&mut self, now: Timestamp) {
         self.reset();
         self.due = Some(if self.is_requested { now } else { now.after_ms(FIRST_AFTER_MS) });
     }
 
     /// Called for everything that Asterisk sends. Begins a round if it is due.
-    pub fn begin_if_due(&mut self, now: Moment) -> Option<Output> {
+    pub fn begin_if_due(&mut self, now: Timestamp) -> Option<Output> {
         self.due.filter(|due| *due <= now)?;
         (self.due, self.pending) = (None, None);
         Some(self.query(Action::new("PJSIPShowEndpoints"), now))
     }
 
-    fn query(&mut self, action: Action, now: Moment) -> Output {
+    fn query(&mut self, action: Action, now: Timestamp) -> Output {
         (self.is_pending, self.until) = (true, Some(now.after_ms(RESPONSE_TIMEOUT_MS)));
         Output::Write(action.written(SURVEY))
     }
@@ -73,7 +73,7 @@ impl Survey {
     }
 
     /// A query is answered or refused. Returns the phones of this round if it has ended.
-    pub fn answered(&mut self, now: Moment) -> Option<BTreeSet<Arc<str>>> {
+    pub fn answered(&mut self, now: Timestamp) -> Option<BTreeSet<Arc<str>>> {
         let is_over = self.waiting.is_empty() && self.is_pending;
         self.is_pending = false;
         let delay_ms = if self.is_requested { REQUESTED_DELAY_MS } else { DELAY_MS };
@@ -84,11 +84,11 @@ impl Survey {
         })
     }
 
-    pub fn deadline(&self) -> Option<Moment> {
+    pub fn deadline(&self) -> Option<Timestamp> {
         self.until
     }
 
-    pub fn tick(&mut self, now: Moment) -> Option<Output> {
+    pub fn tick(&mut self, now: Timestamp) -> Option<Output> {
         self.until.take_if(|until| *until <= now)?;
         if self.is_pending {
             // Asterisk has too much to do.

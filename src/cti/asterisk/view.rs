@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use lyncpin_proto::csta::{DeviceRef, LocalState};
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::call::{CALLS_MAX, Call, PARTIES_MAX};
 use lyncpin_proto::machine::dial_plan::Origin;
 use lyncpin_proto::machine::party::unmarked;
@@ -57,10 +57,10 @@ pub type Legs = BTreeMap<String, Leg>;
 pub struct View {
     pub legs: Legs,
     /// Asterisk is in the middle of a step. Unless an event completes it, the calls count from this moment on.
-    pub settles_at: Option<Moment>,
+    pub settles_at: Option<Timestamp>,
 }
 
-pub fn view(channels: &Channels, device: &str, now: Moment) -> View {
+pub fn view(channels: &Channels, device: &str, now: Timestamp) -> View {
     let mut viewer = Viewer { channels, device, now, settles_at: None };
     let mut by_call: BTreeMap<&str, &Channel> = BTreeMap::new();
     for channel in channels.of_device(device) {
@@ -79,7 +79,7 @@ pub fn view(channels: &Channels, device: &str, now: Moment) -> View {
 }
 
 /// The call of one channel, which may also be an outside line. It has no leg until the call has reached it.
-pub fn view_of(channels: &Channels, channel: &Channel, now: Moment) -> (Option<Leg>, Option<Moment>) {
+pub fn view_of(channels: &Channels, channel: &Channel, now: Timestamp) -> (Option<Leg>, Option<Timestamp>) {
     let mut viewer = Viewer { channels, device: device_of(channel), now, settles_at: None };
     let leg = if viewer.is_reported(channel) { Some(viewer.leg(channel)) } else { None };
     (leg, viewer.settles_at)
@@ -108,13 +108,13 @@ pub fn precedence(channel: &Channel) -> (usize, bool, bool) {
 struct Viewer<'a> {
     channels: &'a Channels,
     device: &'a str,
-    now: Moment,
-    settles_at: Option<Moment>,
+    now: Timestamp,
+    settles_at: Option<Timestamp>,
 }
 
 impl<'a> Viewer<'a> {
     /// The view is not settled until `ms` after `since`.
-    fn wait(&mut self, since: Option<Moment>, ms: u64) {
+    fn wait(&mut self, since: Option<Timestamp>, ms: u64) {
         let Some(since) = since else { return };
         let until = since.after_ms(ms);
         if until > self.now {

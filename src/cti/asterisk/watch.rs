@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeSet, HashSet};
 
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 
 use super::actions::{NORMAL_CLEARING, hang_up, mute, read_on};
 use super::block::{Action, Block};
@@ -31,25 +31,25 @@ pub const UNANSWERED: &str = "tidy";
 /// The channels to check later. Each is either due or being asked about.
 #[derive(Debug, Default)]
 pub struct Checks {
-    due: BTreeSet<(Moment, ChannelId)>,
+    due: BTreeSet<(Timestamp, ChannelId)>,
     open: HashSet<ChannelId>,
 }
 
 impl Checks {
-    fn add(&mut self, id: &ChannelId, at: Moment) {
+    fn add(&mut self, id: &ChannelId, at: Timestamp) {
         if self.open.insert(id.clone()) {
             self.due.insert((at, id.clone()));
         }
     }
 
     /// Adds a check like `add`, but replaces an earlier time.
-    fn postpone(&mut self, id: &ChannelId, at: Moment) {
+    fn postpone(&mut self, id: &ChannelId, at: Timestamp) {
         self.due.retain(|(_, other)| other != id);
         self.open.remove(id);
         self.add(id, at);
     }
 
-    pub fn deadline(&self) -> Option<Moment> {
+    pub fn deadline(&self) -> Option<Timestamp> {
         self.due.first().map(|(at, _)| *at)
     }
 }
@@ -79,7 +79,7 @@ impl AsteriskDriver {
         event: &str,
         block: &Block,
         change: &Change,
-        now: Moment,
+        now: Timestamp,
         out: &mut Vec<Output>,
     ) {
         for id in &change.channels {
@@ -117,7 +117,7 @@ impl AsteriskDriver {
     }
 
     /// A hold at one of the changed devices may have lost a party.
-    fn check_holds_later(&mut self, change: &Change, now: Moment) {
+    fn check_holds_later(&mut self, change: &Change, now: Timestamp) {
         for device in &change.devices {
             for channel in self.channels.of_device(device) {
                 if let Some(hold) = self.channels.hold_of(channel) {
@@ -128,7 +128,7 @@ impl AsteriskDriver {
     }
 
     /// The phone's own key ends both holds. Ours outlasts its `Hold`, for which a bridge of three plays no music.
-    fn on_unhold(&mut self, id: &str, now: Moment, out: &mut Vec<Output>) {
+    fn on_unhold(&mut self, id: &str, now: Timestamp, out: &mut Vec<Output>) {
         let is_served = self.is_served(id);
         let Some(hold) = self.channels.get_mut(&hold_id(id)) else { return };
         hold.is_resumed = true;
@@ -139,7 +139,7 @@ impl AsteriskDriver {
     }
 
     /// Ends what has existed only for a channel that has hung up.
-    fn clean_up_after(&mut self, ended: &Channel, now: Moment, out: &mut Vec<Output>) {
+    fn clean_up_after(&mut self, ended: &Channel, now: Timestamp, out: &mut Vec<Output>) {
         self.stand_ins.on_hangup(ended, now);
         self.interruptions.on_hangup(ended, &self.channels, now);
 
@@ -171,7 +171,7 @@ impl AsteriskDriver {
         self.channels.device_at(id).is_some_and(|device| self.monitors.is_served(device))
     }
 
-    pub(super) fn check_later(&mut self, id: &ChannelId, now: Moment) {
+    pub(super) fn check_later(&mut self, id: &ChannelId, now: Timestamp) {
         let Some(channel) = self.channels.get(id) else { return };
         if channel.is_hold_channel() {
             self.checks.add(id, now.after_ms(RECALL_AFTER_MS));
@@ -181,7 +181,7 @@ impl AsteriskDriver {
     }
 
     /// Asks whether a party's number may be shown. For a ringing phone, it also asks about the number that it was sent.
-    fn request_presentation(&mut self, id: &str, now: Moment, outputs: &mut Vec<Output>) {
+    fn request_presentation(&mut self, id: &str, now: Timestamp, outputs: &mut Vec<Output>) {
         let Some(channel) = self.channels.get_mut(id) else { return };
         let is_prompt = matches!(channel.purpose(), Some(Purpose::Call(_))) && channel.stage < Stage::Up;
         if !channel.is_party() || channel.is_called_line() || is_prompt {
@@ -220,7 +220,7 @@ impl AsteriskDriver {
         Some(act(hang_up(&newest?.id, NORMAL_CLEARING)))
     }
 
-    pub(super) fn check_channels(&mut self, now: Moment, outputs: &mut Vec<Output>) {
+    pub(super) fn check_channels(&mut self, now: Timestamp, outputs: &mut Vec<Output>) {
         outputs.extend(self.stand_ins.tick(&mut self.channels, now).into_iter().map(act));
         while self.checks.deadline().is_some_and(|at| at <= now) {
             let Some((_, id)) = self.checks.due.pop_first() else { return };
@@ -258,7 +258,7 @@ impl AsteriskDriver {
     }
 
     /// Handles an answer to a query about a channel. `None`: it is none, or it changes nothing.
-    pub(super) fn channel_answered(&mut self, kind: &str, id: &str, block: &Block, now: Moment) -> Option<Change> {
+    pub(super) fn channel_answered(&mut self, kind: &str, id: &str, block: &Block, now: Timestamp) -> Option<Change> {
         // The channel has ended meanwhile. If not, its number stays hidden.
         let is_error = block.get("Response") == "Error";
         let presentation = if is_error { Presentation::Unknown } else { Presentation::from_value(block.get("Value")) };

@@ -2,7 +2,7 @@
 //! to requests.
 
 use lyncpin_proto::csta::{self, ED3, Event, Namespace, Outcome, Payload, Service, XmlError};
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::link::{InvokeId, Unreadable};
 use lyncpin_proto::machine::whole_call::FrontDesk;
 
@@ -87,7 +87,7 @@ impl Connection {
         &self.namespace
     }
 
-    pub(crate) fn request(&mut self, purpose: RequestKind, body: &[u8], now: Moment) -> Result<Vec<u8>, EncodeError> {
+    pub(crate) fn request(&mut self, purpose: RequestKind, body: &[u8], now: Timestamp) -> Result<Vec<u8>, EncodeError> {
         let invoke = self.invokes.open(purpose, now)?;
         match frame::encode(invoke, body) {
             Ok(bytes) => Ok(bytes),
@@ -99,7 +99,7 @@ impl Connection {
         }
     }
 
-    pub(crate) fn send_request(&mut self, purpose: RequestKind, service: Service, now: Moment) -> Result<Vec<u8>, EncodeError> {
+    pub(crate) fn send_request(&mut self, purpose: RequestKind, service: Service, now: Timestamp) -> Result<Vec<u8>, EncodeError> {
         let body = csta::encode(&Payload::Service(service), &self.namespace);
         self.request(purpose, &body, now)
     }
@@ -211,7 +211,7 @@ mod tests {
     #[test]
     fn a_request_of_the_pbx_with_the_number_of_ours_is_not_our_answer() {
         let mut connection = Connection::default();
-        connection.send_request(RequestKind::Status, Service::RequestSystemStatus { line: None }, Moment(0)).unwrap();
+        connection.send_request(RequestKind::Status, Service::RequestSystemStatus { line: None }, Timestamp(0)).unwrap();
         let bytes = framed(1, "<SystemStatus><systemStatus>normal</systemStatus></SystemStatus>");
         let service = Service::SystemStatus { system_status: "normal".into() };
         assert_eq!(connection.read(&bytes).unwrap(), [Decoded::Service { invoke: 1, service }]);
@@ -236,7 +236,7 @@ mod tests {
             panic!("not an event")
         };
         assert_eq!((xref.as_str(), error.is_well_formed), ("17", false));
-        connection.send_request(RequestKind::Service(InvokeId(5)), Service::SystemRegister, Moment(0)).unwrap();
+        connection.send_request(RequestKind::Service(InvokeId(5)), Service::SystemRegister, Timestamp(0)).unwrap();
         let read = connection.read(&framed(1, "<MakeCallResponse>")).unwrap();
         let [Decoded::Answer { purpose: RequestKind::Service(InvokeId(5)), content: Content::Unreadable(_) }] = &read[..]
         else {
@@ -247,7 +247,7 @@ mod tests {
     #[test]
     fn a_request_of_the_pbx_that_lacks_an_element_is_not_our_answer() {
         let mut connection = Connection::default();
-        connection.send_request(RequestKind::Service(InvokeId(5)), Service::SystemRegister, Moment(0)).unwrap();
+        connection.send_request(RequestKind::Service(InvokeId(5)), Service::SystemRegister, Timestamp(0)).unwrap();
         let service = Service::SystemStatus { system_status: String::new() };
         assert_eq!(connection.read(&framed(1, "<SystemStatus/>")).unwrap(), [Decoded::Service { invoke: 1, service }]);
         assert_eq!(connection.invokes.open_count(), 1);

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeSet, HashMap};
 
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 
 use super::frame::{REQUEST_ID_MAX, REQUEST_ID_MIN};
 
@@ -22,9 +22,9 @@ pub struct InvokeTable<P> {
     next: u16,
     open: HashMap<u16, P>,
     /// Abandoned ids, and when each is free again.
-    quarantine: HashMap<u16, Moment>,
+    quarantine: HashMap<u16, Timestamp>,
     /// The abandoned ids by the time when each is free again, earliest first.
-    releases: BTreeSet<(Moment, u16)>,
+    releases: BTreeSet<(Timestamp, u16)>,
 }
 
 impl<P> Default for InvokeTable<P> {
@@ -34,7 +34,7 @@ impl<P> Default for InvokeTable<P> {
 }
 
 impl<P> InvokeTable<P> {
-    pub(crate) fn open(&mut self, purpose: P, now: Moment) -> Result<u16, InvokeTableFull> {
+    pub(crate) fn open(&mut self, purpose: P, now: Timestamp) -> Result<u16, InvokeTableFull> {
         while let Some((_, invoke)) = self.releases.first().copied().filter(|(until, _)| *until <= now) {
             self.release(invoke);
         }
@@ -57,7 +57,7 @@ impl<P> InvokeTable<P> {
     }
 
     /// Gives up the matching requests and puts their ids into quarantine.
-    pub(crate) fn abandon(&mut self, now: Moment, is_meant: impl Fn(&P) -> bool) {
+    pub(crate) fn abandon(&mut self, now: Timestamp, is_meant: impl Fn(&P) -> bool) {
         let until = now.after_ms(QUARANTINE_MS);
         let mut meant: Vec<u16> =
             self.open.iter().filter(|(_, purpose)| is_meant(purpose)).map(|(invoke, _)| *invoke).collect();
@@ -89,16 +89,16 @@ mod tests {
     fn numbers_run_from_1_to_9998_and_round() {
         let mut table = InvokeTable::default();
         for number in 1..=9998u16 {
-            assert_eq!(table.open(number, Moment(0)), Ok(number));
+            assert_eq!(table.open(number, Timestamp(0)), Ok(number));
             assert_eq!(table.answered(number), Some(number));
         }
-        assert_eq!(table.open(0, Moment(0)), Ok(1));
+        assert_eq!(table.open(0, Timestamp(0)), Ok(1));
     }
 
     #[test]
     fn an_answer_finds_its_request_once() {
         let mut table = InvokeTable::default();
-        let invoke = table.open("make call", Moment(0)).unwrap();
+        let invoke = table.open("make call", Timestamp(0)).unwrap();
         assert_eq!(table.answered(invoke), Some("make call"));
         assert_eq!(table.answered(invoke), None);
     }
@@ -106,16 +106,16 @@ mod tests {
     #[test]
     fn the_number_of_an_abandoned_request_is_not_reused_while_its_answer_may_come() {
         let mut table = InvokeTable::default();
-        let invoke = table.open("late", Moment(0)).unwrap();
-        table.abandon(Moment(0), |purpose| *purpose == "late");
+        let invoke = table.open("late", Timestamp(0)).unwrap();
+        table.abandon(Timestamp(0), |purpose| *purpose == "late");
         assert_eq!(table.answered(invoke), None);
 
-        let invoke = table.open("never", Moment(0)).unwrap();
-        table.abandon(Moment(0), |purpose| *purpose == "never");
+        let invoke = table.open("never", Timestamp(0)).unwrap();
+        table.abandon(Timestamp(0), |purpose| *purpose == "never");
         for _ in 0..9997 {
-            assert_ne!(table.open("other", Moment(QUARANTINE_MS - 1)).unwrap(), invoke);
+            assert_ne!(table.open("other", Timestamp(QUARANTINE_MS - 1)).unwrap(), invoke);
         }
-        assert_eq!(table.open("one more", Moment(QUARANTINE_MS - 1)), Err(InvokeTableFull));
-        assert_eq!(table.open("one more", Moment(QUARANTINE_MS)), Ok(invoke));
+        assert_eq!(table.open("one more", Timestamp(QUARANTINE_MS - 1)), Err(InvokeTableFull));
+        assert_eq!(table.open("one more", Timestamp(QUARANTINE_MS)), Ok(invoke));
     }
 }

@@ -10,7 +10,7 @@ mod status;
 
 use lyncpin_proto::config::{ApplicationSession, Cti, Secret};
 use lyncpin_proto::csta::{ED3, ED4, ED5, Failure, Outcome, Service};
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::link::{LinkRequest, LoginRefusal, Received, SystemStatus, InvokeId, Unreadable};
 use lyncpin_proto::machine::whole_call::CallNews;
 
@@ -60,7 +60,7 @@ impl CstaDriver {
         Self { login, ..self }
     }
 
-    fn interpret(&mut self, decoded: Decoded, now: Moment) -> Result<Vec<Output>, LinkBroken> {
+    fn interpret(&mut self, decoded: Decoded, now: Timestamp) -> Result<Vec<Output>, LinkBroken> {
         if let Decoded::Answer { purpose: RequestKind::Service(invoke_id), content: Content::Outcome(outcome) } = &decoded
             && let Some(service) = self.parameters.again(*invoke_id, outcome)
         {
@@ -114,7 +114,7 @@ impl Driver for CstaDriver {
         self.session_id = None;
     }
 
-    fn received(&mut self, bytes: &[u8], now: Moment) -> Result<Vec<Output>, LinkBroken> {
+    fn received(&mut self, bytes: &[u8], now: Timestamp) -> Result<Vec<Output>, LinkBroken> {
         let mut outputs = Vec::new();
         for decoded in self.connection.read(bytes)? {
             outputs.extend(self.interpret(decoded, now)?);
@@ -123,7 +123,7 @@ impl Driver for CstaDriver {
         Ok(outputs)
     }
 
-    fn send_own(&mut self, request: LinkRequest, now: Moment) -> Result<Vec<Output>, EncodeError> {
+    fn send_own(&mut self, request: LinkRequest, now: Timestamp) -> Result<Vec<Output>, EncodeError> {
         match (request, &self.session_id) {
             (LinkRequest::Login, _) if self.session == ApplicationSession::None => {
                 return Ok(vec![Output::Received(NO_SESSION)]);
@@ -146,7 +146,7 @@ impl Driver for CstaDriver {
         Ok(vec![Output::Write(bytes)])
     }
 
-    fn send(&mut self, invoke_id: InvokeId, service: &Service, now: Moment) -> Result<Vec<Output>, EncodeError> {
+    fn send(&mut self, invoke_id: InvokeId, service: &Service, now: Timestamp) -> Result<Vec<Output>, EncodeError> {
         let service = self.parameters.first(invoke_id, for_the_switch(service));
         let bytes = self.connection.send_request(RequestKind::Service(invoke_id), service, now)?;
         Ok(vec![Output::WriteFor { invoke_id, bytes }])
@@ -160,7 +160,7 @@ impl Driver for CstaDriver {
         std::mem::take(&mut self.news)
     }
 
-    fn abandon(&mut self, invoke_id: InvokeId, now: Moment) {
+    fn abandon(&mut self, invoke_id: InvokeId, now: Timestamp) {
         self.parameters.abandon(invoke_id);
         self.connection.invokes.abandon(now, |purpose| *purpose == RequestKind::Service(invoke_id));
     }
@@ -184,7 +184,7 @@ pub(super) fn encode_own(
     request: LinkRequest,
     session_id: Option<&str>,
     duration_s: u32,
-    now: Moment,
+    now: Timestamp,
 ) -> Result<Vec<u8>, EncodeError> {
     let session_id = || session_id.map(str::to_owned).ok_or(EncodeError::NoSession);
     match request {
@@ -265,7 +265,7 @@ mod tests {
     use super::frame::FrameReader;
     use super::*;
 
-    const NOW: Moment = Moment(0);
+    const NOW: Timestamp = Timestamp(0);
 
     fn document(outputs: &[Output]) -> (u16, String) {
         let [Output::Write(bytes) | Output::WriteFor { bytes, .. }] = outputs else { panic!("{outputs:?}") };

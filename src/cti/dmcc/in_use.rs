@@ -3,7 +3,7 @@
 use std::collections::{HashMap, HashSet};
 
 use lyncpin_proto::csta::{MonitorObject, Outcome, Service};
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::link::InvokeId;
 
 /// Delay of the release, so that the services of one sign-in or one call need one id.
@@ -15,7 +15,7 @@ pub(super) struct InUse {
     services: HashMap<InvokeId, Open>,
     /// By cross-reference id.
     monitors: HashMap<String, String>,
-    release_at: Option<Moment>,
+    release_at: Option<Timestamp>,
 }
 
 /// A service that the AES has not answered yet.
@@ -39,7 +39,7 @@ impl InUse {
     }
 
     /// `outcome` is `None` if the service was given up.
-    pub(super) fn ended(&mut self, invoke_id: InvokeId, outcome: Option<&Outcome>, now: Moment) {
+    pub(super) fn ended(&mut self, invoke_id: InvokeId, outcome: Option<&Outcome>, now: Timestamp) {
         let Some(mut open) = self.services.remove(&invoke_id) else { return };
         match (outcome, open.devices.pop()) {
             (Some(Outcome::MonitorStart { xref, .. }), Some(device)) if open.starts_monitor => {
@@ -50,21 +50,21 @@ impl InUse {
     }
 
     /// The AES has ended a monitor.
-    pub(super) fn monitor_stopped(&mut self, xref: &str, now: Moment) {
+    pub(super) fn monitor_stopped(&mut self, xref: &str, now: Timestamp) {
         self.monitors.remove(xref);
         self.release_later(now);
     }
 
-    pub(super) fn release_later(&mut self, now: Moment) {
+    pub(super) fn release_later(&mut self, now: Timestamp) {
         self.release_at.get_or_insert(now.after_ms(RELEASE_AFTER_MS));
     }
 
-    pub(super) fn deadline(&self) -> Option<Moment> {
+    pub(super) fn deadline(&self) -> Option<Timestamp> {
         self.release_at
     }
 
     /// If it is time to release ids: the devices that keep theirs.
-    pub(super) fn due(&mut self, now: Moment) -> Option<HashSet<&str>> {
+    pub(super) fn due(&mut self, now: Timestamp) -> Option<HashSet<&str>> {
         self.release_at.take_if(|at| *at <= now)?;
         let of_services = self.services.values().flat_map(|open| &open.devices);
         Some(self.monitors.values().chain(of_services).map(String::as_str).collect())

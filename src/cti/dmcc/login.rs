@@ -1,6 +1,6 @@
 //! The log-in, which always starts a new session.
 
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::link::Received;
 
 use super::DmccDriver;
@@ -15,7 +15,7 @@ const PROTOCOL_VERSIONS: [&str; 4] = ["ed3/priv7", "ed3/priv5", "ed3/priv3", "ed
 pub(super) const PROTOCOL_BASE: &str = "http://www.ecma-international.org/standards/ecma-323/csta/";
 
 impl DmccDriver {
-    pub(super) fn login(&mut self, now: Moment) -> Result<Vec<u8>, EncodeError> {
+    pub(super) fn login(&mut self, now: Timestamp) -> Result<Vec<u8>, EncodeError> {
         let start = AppSession::Start {
             application_id: APPLICATION_ID.into(),
             login: Some(LoginInfo {

@@ -13,7 +13,7 @@ mod tests;
 use lyncpin_proto::config::{Cti, Secret};
 use lyncpin_proto::csta::tree::Tree;
 use lyncpin_proto::csta::{self, EventBody, Failure, Outcome, Payload, Service};
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::link::{LinkRequest, LoginRefusal, Received, SystemStatus, InvokeId};
 
 use self::devices::Devices;
@@ -58,7 +58,7 @@ pub struct DmccDriver {
     waiting: Vec<Waiting>,
     parameters: Parameters,
     endings: Endings,
-    register: Register,
+    registration: Registration,
     origins: PartyOrigins,
     /// Until the link takes them, after each call of the driver.
     warnings: Vec<String>,
@@ -66,7 +66,7 @@ pub struct DmccDriver {
 
 /// This connection's registration for reports of the switch's state.
 #[derive(Debug, Default)]
-enum Register {
+enum Registration {
     #[default]
     NotRequested,
     /// Not answered yet, or refused.
@@ -93,13 +93,13 @@ impl DmccDriver {
             waiting: Vec::new(),
             parameters: Parameters::default(),
             endings: Endings::default(),
-            register: Register::default(),
+            registration: Registration::default(),
             origins: PartyOrigins::default(),
             warnings: Vec::new(),
         }
     }
 
-    fn frame(&mut self, frame: Frame, now: Moment) -> Result<Vec<Output>, LinkBroken> {
+    fn frame(&mut self, frame: Frame, now: Timestamp) -> Result<Vec<Output>, LinkBroken> {
         let switch = match private::read(&frame.body, self.switch_name()) {
             Some(Private::Exception { failure, text }) => {
                 let decoded = self.exception(frame.invoke, failure, text);
@@ -107,7 +107,7 @@ impl DmccDriver {
             }
             Some(Private::RegisterAborted) => {
                 // The next heartbeat registers again.
-                self.register = Register::NotRequested;
+                self.registration = Registration::NotRequested;
                 return Ok(vec![Output::Received(Received::Noise)]);
             }
             switch => switch,
@@ -146,7 +146,7 @@ impl DmccDriver {
         Decoded::Answer { purpose, content }
     }
 
-    fn interpret(&mut self, mut decoded: Decoded, now: Moment) -> Result<Vec<Output>, LinkBroken> {
+    fn interpret(&mut self, mut decoded: Decoded, now: Timestamp) -> Result<Vec<Output>, LinkBroken> {
         if let Decoded::Answer { purpose: RequestKind::Service(invoke_id), content: Content::Outcome(outcome) } =
             &mut decoded
             && let Some(service) =
@@ -164,7 +164,7 @@ impl DmccDriver {
             }
             Decoded::Answer { purpose: RequestKind::Register, content } => {
                 if let Content::Outcome(Outcome::SystemRegister { register_id }) = content {
-                    self.register = Register::Granted(register_id);
+                    self.registration = Registration::Granted(register_id);
                 }
                 Ok(vec![Output::Write(self.request_status(now)?), Output::Received(Received::Noise)])
             }
@@ -183,7 +183,7 @@ impl DmccDriver {
     }
 
     /// Applies what is special about an AES to a message that all CSTA drivers share.
-    fn adapt(&mut self, received: &mut Received, now: Moment) {
+    fn adapt(&mut self, received: &mut Received, now: Timestamp) {
         match received {
             Received::Answer { outcome, .. } => self.devices.show_outcome(outcome),
             Received::Event(event) => {
@@ -207,24 +207,24 @@ impl DmccDriver {
 
     /// Registers for reports of the switch's state; after that, requests the state. It does so even if the
     /// AES refused the registration.
-    fn request_status(&mut self, now: Moment) -> Result<Vec<u8>, EncodeError> {
+    fn request_status(&mut self, now: Timestamp) -> Result<Vec<u8>, EncodeError> {
         let namespace = self.connection.namespace();
         let switch = self.switch_name();
-        let (purpose, message) = match &self.register {
-            Register::NotRequested => (RequestKind::Register, messages::system_register(namespace, switch)),
-            Register::Requested => (RequestKind::Status, messages::switch_query(namespace, None, switch)),
-            Register::Granted(id) => {
+        let (purpose, message) = match &self.registration {
+            Registration::NotRequested => (RequestKind::Register, messages::system_register(namespace, switch)),
+            Registration::Requested => (RequestKind::Status, messages::switch_query(namespace, None, switch)),
+            Registration::Granted(id) => {
                 (RequestKind::Status, messages::switch_query(namespace, Some(id.as_str()), switch))
             }
         };
         if purpose == RequestKind::Register {
-            self.register = Register::Requested;
+            self.registration = Registration::Requested;
         }
         self.connection.invokes.abandon(now, |open| *open == purpose);
         self.connection.request(purpose, &message, now)
     }
 
-    fn device_named(&mut self, device: &str, content: &Content, now: Moment) -> Result<Vec<Output>, LinkBroken> {
+    fn device_named(&mut self, device: &str, content: &Content, now: Timestamp) -> Result<Vec<Output>, LinkBroken> {
         if let Content::Other(body) = content
             && let Some(opaque) = Self::third_party_device_id(body)
         {
@@ -252,13 +252,13 @@ impl DmccDriver {
         if id.is_empty() { None } else { Some(id) }
     }
 
-    fn device_query(&mut self, device: &str, now: Moment) -> Result<Vec<u8>, EncodeError> {
+    fn device_query(&mut self, device: &str, now: Timestamp) -> Result<Vec<u8>, EncodeError> {
         let query = messages::device_query(self.switch_name(), device);
         self.connection.request(RequestKind::DeviceId { device: device.to_owned() }, &query, now)
     }
 
     /// Drops queries that no service waits for any more. The AES may never answer for an unknown device.
-    fn forget_idle_queries(&mut self, devices: &[String], now: Moment) {
+    fn forget_idle_queries(&mut self, devices: &[String], now: Timestamp) {
         for device in devices {
             let is_waited_for = |waiting: &Waiting| self.devices.unnamed(&waiting.service).contains(device);
             if !self.waiting.iter().any(is_waited_for) {
@@ -269,7 +269,7 @@ impl DmccDriver {
         }
     }
 
-    fn send_queued(&mut self, now: Moment) -> Result<Vec<Output>, LinkBroken> {
+    fn send_queued(&mut self, now: Timestamp) -> Result<Vec<Output>, LinkBroken> {
         let mut outputs = Vec::new();
         let (ready, waiting) = std::mem::take(&mut self.waiting)
             .into_iter()
@@ -298,7 +298,7 @@ impl DmccDriver {
         outputs
     }
 
-    fn send_service(&mut self, invoke_id: InvokeId, mut service: Service, now: Moment) -> Result<Output, EncodeError> {
+    fn send_service(&mut self, invoke_id: InvokeId, mut service: Service, now: Timestamp) -> Result<Output, EncodeError> {
         service.for_each_device_mut(|device| self.devices.hide(device));
         service.for_each_connection_mut(|connection| self.devices.hide(&mut connection.device));
         let payload = Payload::Service(service);
@@ -315,12 +315,12 @@ impl Driver for DmccDriver {
         self.in_use = InUse::default();
         self.parameters = Parameters::default();
         self.endings = Endings::default();
-        self.register = Register::default();
+        self.registration = Registration::default();
         self.devices = Devices::default();
         self.session_id = None;
     }
 
-    fn received(&mut self, bytes: &[u8], now: Moment) -> Result<Vec<Output>, LinkBroken> {
+    fn received(&mut self, bytes: &[u8], now: Timestamp) -> Result<Vec<Output>, LinkBroken> {
         let mut outputs = Vec::new();
         for frame in self.connection.frames(bytes)? {
             outputs.extend(self.frame(frame, now)?);
@@ -340,7 +340,7 @@ impl Driver for DmccDriver {
         Ok(outputs)
     }
 
-    fn send_own(&mut self, request: LinkRequest, now: Moment) -> Result<Vec<Output>, EncodeError> {
+    fn send_own(&mut self, request: LinkRequest, now: Timestamp) -> Result<Vec<Output>, EncodeError> {
         let bytes = match request {
             LinkRequest::Login => self.login(now),
             LinkRequest::QueryStatus => self.request_status(now),
@@ -352,7 +352,7 @@ impl Driver for DmccDriver {
     }
 
     /// Requests the missing device ids, or sends the service itself if none is missing.
-    fn send(&mut self, invoke_id: InvokeId, service: &Service, now: Moment) -> Result<Vec<Output>, EncodeError> {
+    fn send(&mut self, invoke_id: InvokeId, service: &Service, now: Timestamp) -> Result<Vec<Output>, EncodeError> {
         let service = self.parameters.first(invoke_id, for_the_switch(service));
         self.endings.sent(invoke_id, &service);
         let unnamed = self.devices.unnamed(&service);
@@ -383,7 +383,7 @@ impl Driver for DmccDriver {
         Ok(if bytes.is_empty() { Vec::new() } else { vec![Output::Write(bytes)] })
     }
 
-    fn abandon(&mut self, invoke_id: InvokeId, now: Moment) {
+    fn abandon(&mut self, invoke_id: InvokeId, now: Timestamp) {
         self.parameters.abandon(invoke_id);
         self.endings.abandon(invoke_id);
         self.in_use.ended(invoke_id, None, now);
@@ -403,12 +403,12 @@ impl Driver for DmccDriver {
         std::mem::take(&mut self.warnings)
     }
 
-    fn deadline(&self) -> Option<Moment> {
+    fn deadline(&self) -> Option<Timestamp> {
         self.session_id.as_ref().and(self.in_use.deadline())
     }
 
     /// Releases the device ids that are no longer in use.
-    fn tick(&mut self, now: Moment) -> Result<Vec<Output>, LinkBroken> {
+    fn tick(&mut self, now: Timestamp) -> Result<Vec<Output>, LinkBroken> {
         let Some(in_use) = self.in_use.due(now) else { return Ok(Vec::new()) };
         let ids = self.devices.release(&in_use, RELEASES_MAX);
         if ids.len() == RELEASES_MAX {

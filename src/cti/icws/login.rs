@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::link::LoginRefusal;
 use serde_json::Value;
 
@@ -24,21 +24,21 @@ const EXPIRY_WARNED_DAYS: i64 = 14;
 pub struct Login {
     /// The servers that have not answered yet, by request.
     attempts: BTreeMap<u64, String>,
-    next_attempt: Option<Moment>,
+    next_attempt: Option<Timestamp>,
     is_open: bool,
     pub has_statuses: bool,
     has_messages: bool,
     is_granted: bool,
     stream: Option<Stream>,
     /// When to ask for messages, without a stream.
-    poll_at: Option<Moment>,
+    poll_at: Option<Timestamp>,
 }
 
 /// The stream of messages.
 #[derive(Debug)]
 struct Stream {
     request: u64,
-    since: Moment,
+    since: Timestamp,
 }
 
 impl Login {
@@ -57,7 +57,7 @@ impl Login {
         self.is_open
     }
 
-    pub fn deadline(&self) -> Option<Moment> {
+    pub fn deadline(&self) -> Option<Timestamp> {
         [self.next_attempt, self.poll_at].into_iter().flatten().min()
     }
 
@@ -70,7 +70,7 @@ impl Login {
 }
 
 impl IcwsDriver {
-    pub(super) fn attempt(&mut self, now: Moment) -> Output {
+    pub(super) fn attempt(&mut self, now: Timestamp) -> Output {
         let host = self.servers.current().to_owned();
         let line = self.request("", RequestKind::LogIn, RequestTarget::LogIn { host: host.clone() });
         self.login.attempts.insert(self.last_request, host);
@@ -78,7 +78,7 @@ impl IcwsDriver {
         Output::Write(line)
     }
 
-    pub(super) fn logged_in(&mut self, request: u64, arrival: Arrival, now: Moment, outputs: &mut Vec<Output>) {
+    pub(super) fn logged_in(&mut self, request: u64, arrival: Arrival, now: Timestamp, outputs: &mut Vec<Output>) {
         let Some(host) = self.login.attempts.remove(&request) else { return };
         let reason = match arrival {
             Arrival::LoggedIn { body, .. } => {
@@ -114,7 +114,7 @@ impl IcwsDriver {
         }
     }
 
-    fn opened(&mut self, body: &Value, now: Moment, outputs: &mut Vec<Output>) {
+    fn opened(&mut self, body: &Value, now: Timestamp, outputs: &mut Vec<Output>) {
         self.servers.learn(body, true);
         self.login.is_open = true;
         let features = body["features"].as_array().into_iter().flatten();
@@ -133,21 +133,21 @@ impl IcwsDriver {
         self.names.begin(now);
     }
 
-    fn listen(&mut self, now: Moment) -> Output {
+    fn listen(&mut self, now: Timestamp) -> Output {
         let line = self.request("", RequestKind::Listen, RequestTarget::Listen);
         self.login.stream = Some(Stream { request: self.last_request, since: now });
         Output::Write(line)
     }
 
     /// Asks for messages from now on.
-    fn poll(&mut self, now: Moment, outputs: &mut Vec<Output>) {
+    fn poll(&mut self, now: Timestamp, outputs: &mut Vec<Output>) {
         self.login.stream = None;
         self.login.poll_at = Some(now);
         self.login.has_messages = true;
         outputs.extend(self.login.granted());
     }
 
-    pub(super) fn listened(&mut self, request: u64, arrival: Arrival, now: Moment, outputs: &mut Vec<Output>) {
+    pub(super) fn listened(&mut self, request: u64, arrival: Arrival, now: Timestamp, outputs: &mut Vec<Output>) {
         let Some(since) = self.login.stream.as_ref().filter(|one| one.request == request).map(|one| one.since) else {
             return;
         };
@@ -181,7 +181,7 @@ impl IcwsDriver {
         }
     }
 
-    pub(super) fn polled(&mut self, arrival: Arrival, now: Moment, outputs: &mut Vec<Output>) {
+    pub(super) fn polled(&mut self, arrival: Arrival, now: Timestamp, outputs: &mut Vec<Output>) {
         match arrival {
             Arrival::Answer { status: 200, body } => {
                 self.login.poll_at = Some(now.after_ms(POLL_MS));
@@ -196,7 +196,7 @@ impl IcwsDriver {
         }
     }
 
-    pub(super) fn login_tick(&mut self, now: Moment, outputs: &mut Vec<Output>) {
+    pub(super) fn login_tick(&mut self, now: Timestamp, outputs: &mut Vec<Output>) {
         if self.login.next_attempt.take_if(|at| *at <= now).is_some() && self.servers.turn() {
             outputs.push(self.attempt(now));
         }

@@ -43,7 +43,7 @@ use std::sync::Arc;
 use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::config::Cti;
 use lyncpin_proto::csta::{ConnectionId, Failure, MonitorObject, Outcome, Service};
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::link::{LinkRequest, Received, SystemStatus, InvokeId, Unreadable};
 use serde_json::Value;
 
@@ -79,7 +79,7 @@ pub struct IcwsDriver {
     statuses: Statuses,
     phones: BTreeMap<Arc<str>, Phone>,
     /// When to look after which phone.
-    due: BTreeSet<(Moment, Arc<str>)>,
+    due: BTreeSet<(Timestamp, Arc<str>)>,
     /// Phones by the cross-reference ids of their monitors.
     monitors: BTreeMap<String, Arc<str>>,
     last_xref: u64,
@@ -193,7 +193,7 @@ impl IcwsDriver {
         }
     }
 
-    fn on_reply(&mut self, reply: Reply, now: Moment, outputs: &mut Vec<Output>) {
+    fn on_reply(&mut self, reply: Reply, now: Timestamp, outputs: &mut Vec<Output>) {
         if reply.id == ACCOUNTS_FILE {
             return self.accounts_file_checked(reply.arrival, now, outputs);
         }
@@ -233,7 +233,7 @@ impl IcwsDriver {
     }
 
     /// Reads recorded messages, with a monitor on each queue that they name.
-    pub(crate) fn replay(&mut self, bytes: &[u8], now: Moment) -> Result<Vec<Output>, LinkBroken> {
+    pub(crate) fn replay(&mut self, bytes: &[u8], now: Timestamp) -> Result<Vec<Output>, LinkBroken> {
         let mut outputs = Vec::new();
         for reply in self.lines.received(bytes)? {
             let message = match reply.arrival {
@@ -252,7 +252,7 @@ impl IcwsDriver {
     }
 
     /// Handles a message of the gateway's own session, or a list of them.
-    fn message(&mut self, message: &Value, now: Moment, outputs: &mut Vec<Output>) {
+    fn message(&mut self, message: &Value, now: Timestamp, outputs: &mut Vec<Output>) {
         if let Some(all) = message.as_array() {
             for one in all {
                 self.message(one, now, outputs);
@@ -368,7 +368,7 @@ impl Driver for IcwsDriver {
         self.names = Names::default();
     }
 
-    fn received(&mut self, bytes: &[u8], now: Moment) -> Result<Vec<Output>, LinkBroken> {
+    fn received(&mut self, bytes: &[u8], now: Timestamp) -> Result<Vec<Output>, LinkBroken> {
         let mut outputs = Vec::new();
         for reply in self.lines.received(bytes)? {
             self.on_reply(reply, now, &mut outputs);
@@ -378,7 +378,7 @@ impl Driver for IcwsDriver {
         Ok(outputs)
     }
 
-    fn send_own(&mut self, request: LinkRequest, now: Moment) -> Result<Vec<Output>, EncodeError> {
+    fn send_own(&mut self, request: LinkRequest, now: Timestamp) -> Result<Vec<Output>, EncodeError> {
         Ok(match request {
             LinkRequest::Login => {
                 self.servers.begin();
@@ -404,7 +404,7 @@ impl Driver for IcwsDriver {
         })
     }
 
-    fn send(&mut self, invoke_id: InvokeId, service: &Service, now: Moment) -> Result<Vec<Output>, EncodeError> {
+    fn send(&mut self, invoke_id: InvokeId, service: &Service, now: Timestamp) -> Result<Vec<Output>, EncodeError> {
         let mut outputs = Vec::new();
         let outcome = match service {
             Service::RequestSystemStatus { .. } => Outcome::RequestSystemStatus { system_status: "normal".to_owned() },
@@ -434,7 +434,7 @@ impl Driver for IcwsDriver {
     }
 
     /// The last request may still take effect. The requests after it are dropped.
-    fn abandon(&mut self, invoke_id: InvokeId, _: Moment) {
+    fn abandon(&mut self, invoke_id: InvokeId, _: Timestamp) {
         self.abandon_job(invoke_id);
         for phone in self.phones.values_mut() {
             phone.waiting.retain(|waiting| *waiting != invoke_id);
@@ -446,7 +446,7 @@ impl Driver for IcwsDriver {
         self.statuses.take_ids()
     }
 
-    fn send_to_centre(&mut self, request: CentreRequest, now: Moment) -> Vec<Output> {
+    fn send_to_centre(&mut self, request: CentreRequest, now: Timestamp) -> Vec<Output> {
         self.on_centre_request(request, now)
     }
 
@@ -462,14 +462,14 @@ impl Driver for IcwsDriver {
         std::mem::take(&mut self.have_faults_changed).then(|| self.faults.values().cloned().collect())
     }
 
-    fn deadline(&self) -> Option<Moment> {
+    fn deadline(&self) -> Option<Timestamp> {
         let of_phones = self.due.first().map(|(at, _)| *at);
         let of_lists = [self.people.deadline(), self.names.deadline(), self.status_list.deadline(), self.renewal.due];
         let of_sessions = [of_phones, self.user_watch.deadline(), self.login.deadline(), self.switchover.deadline()];
         of_sessions.into_iter().chain(of_lists).flatten().min()
     }
 
-    fn tick(&mut self, now: Moment) -> Result<Vec<Output>, LinkBroken> {
+    fn tick(&mut self, now: Timestamp) -> Result<Vec<Output>, LinkBroken> {
         let mut outputs = Vec::new();
         self.login_tick(now, &mut outputs);
         self.probe_backups_if_due(now, &mut outputs);

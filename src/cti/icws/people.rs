@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use lyncpin_cluster::mutant::{Mutant, mutant};
 use lyncpin_proto::alert::{Alert, AlertKind};
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::centre::CentreStatus;
 use serde_json::{Value, json};
 
@@ -34,7 +34,7 @@ pub struct People {
     reported: BTreeMap<Arc<str>, CentreStatus>,
     /// Statuses that are being set, by phone.
     being_set: BTreeMap<Arc<str>, BeingSet>,
-    read_at: Option<Moment>,
+    read_at: Option<Timestamp>,
     /// Whether the subscription has these accounts.
     is_subscribed: bool,
 }
@@ -45,7 +45,7 @@ pub struct People {
 struct BeingSet {
     request: u64,
     /// Without an answer by then, the person's next status is set nevertheless.
-    until: Moment,
+    until: Timestamp,
     /// The last status that was wanted since.
     next: Option<String>,
 }
@@ -121,7 +121,7 @@ impl People {
         self.statuses.get_mut(&self.accounts.get(device)?.user.to_lowercase())
     }
 
-    pub fn deadline(&self) -> Option<Moment> {
+    pub fn deadline(&self) -> Option<Timestamp> {
         self.read_at
     }
 
@@ -131,7 +131,7 @@ impl People {
 }
 
 impl IcwsDriver {
-    pub(super) fn on_centre_request(&mut self, request: CentreRequest, now: Moment) -> Vec<Output> {
+    pub(super) fn on_centre_request(&mut self, request: CentreRequest, now: Timestamp) -> Vec<Output> {
         match request {
             CentreRequest::Follow => {
                 self.people.is_followed = true;
@@ -154,7 +154,7 @@ impl IcwsDriver {
 
     /// Sets a status, unless that could replace a choice of the person that has not been reported yet. The request is
     /// then dropped: its sender repeats it if the next report calls for that.
-    fn set_status(&mut self, device: Arc<str>, status: String, now: Moment) -> Option<Output> {
+    fn set_status(&mut self, device: Arc<str>, status: String, now: Timestamp) -> Option<Output> {
         let Some(account) = self.people.accounts.get(&device) else {
             let reason = "the person has no row in accounts_file".to_owned();
             return Some(Output::Centre(CentreReport::NotSet { device, status, why: reason }));
@@ -189,7 +189,7 @@ impl IcwsDriver {
         device: Arc<str>,
         status: String,
         reply: &Reply,
-        now: Moment,
+        now: Timestamp,
     ) -> Option<Output> {
         if self.people.being_set.get(&device)?.request != reply.id {
             return None;
@@ -209,7 +209,7 @@ impl IcwsDriver {
     }
 
     /// Asks for the accounts, if this is wanted and the session is open.
-    pub(super) fn read_accounts(&mut self, now: Moment) -> Option<Output> {
+    pub(super) fn read_accounts(&mut self, now: Timestamp) -> Option<Output> {
         if !self.people.is_followed || !self.login.is_in() {
             return None;
         }
@@ -218,7 +218,7 @@ impl IcwsDriver {
     }
 
     /// The file has changed, or is checked for the first time on this connection.
-    pub(super) fn accounts_file_checked(&mut self, arrival: Arrival, now: Moment, outputs: &mut Vec<Output>) {
+    pub(super) fn accounts_file_checked(&mut self, arrival: Arrival, now: Timestamp, outputs: &mut Vec<Output>) {
         let kind = AlertKind::AccountsFile;
         let Arrival::Failed { why: reason } = arrival else {
             outputs.extend(self.read_accounts(now));
@@ -289,7 +289,7 @@ impl IcwsDriver {
         device: Arc<str>,
         status: String,
         reply: &Reply,
-        now: Moment,
+        now: Timestamp,
         outputs: &mut Vec<Output>,
     ) {
         let is_last = self.people.being_set.get(&device).is_some_and(|open| open.request == reply.id);

@@ -6,7 +6,7 @@ use lyncpin_proto::csta::{
     CallInSnapshot, ConnectionId, DeviceRef, Event, EventBody, FORWARDING_TYPES, Failure, LocalState, Outcome,
     PartyInSnapshot, Service,
 };
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::link::InvokeId;
 use serde_json::Value;
 
@@ -78,14 +78,14 @@ pub struct Phone {
     pub xrefs: Vec<String>,
     pub queue: Queue,
     /// When its calls were last checked for a snapshot, or when it began.
-    pub checked_at: Moment,
+    pub checked_at: Timestamp,
     /// A service has timed out, and no snapshot has shown since that the server answers.
     pub has_unanswered_request: bool,
     pub status: UserStatus,
     /// The next action without a message: log in again, keep the session alive, or log out.
-    pub due: Moment,
+    pub due: Timestamp,
     /// The phone is no longer monitored.
-    pub leaves_at: Option<Moment>,
+    pub leaves_at: Option<Timestamp>,
     reported: Legs,
     pub endings: Endings,
     /// By interaction.
@@ -98,7 +98,7 @@ pub struct Phone {
 }
 
 impl Phone {
-    pub fn new(due: Moment) -> Self {
+    pub fn new(due: Timestamp) -> Self {
         Self {
             stage: Stage::Out,
             user: String::new(),

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use lyncpin_proto::csta::{Failure, Outcome};
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::link::InvokeId;
 use serde_json::{Value, json};
 
@@ -24,7 +24,7 @@ const LEAVE_AFTER_MS: u64 = 5_000;
 const RETRY_MS: u64 = 30_000;
 
 impl IcwsDriver {
-    pub(super) fn monitor_start(&mut self, invoke_id: InvokeId, device: &str, now: Moment, outputs: &mut Vec<Output>) {
+    pub(super) fn monitor_start(&mut self, invoke_id: InvokeId, device: &str, now: Timestamp, outputs: &mut Vec<Output>) {
         if self.phones.len() >= PHONES_MAX && !self.phones.contains_key(device) {
             let outcome = Outcome::Failed(Failure::overall_monitor_limit_exceeded());
             return outputs.push(Output::Received(Received::Answer { invoke_id, outcome }));
@@ -44,7 +44,7 @@ impl IcwsDriver {
         }
     }
 
-    pub(super) fn monitor_stop(&mut self, xref: &str, now: Moment) -> Outcome {
+    pub(super) fn monitor_stop(&mut self, xref: &str, now: Timestamp) -> Outcome {
         let Some(device) = self.monitors.remove(xref) else {
             return Outcome::Failed(Failure::invalid_monitor_cross_ref_id());
         };
@@ -58,7 +58,7 @@ impl IcwsDriver {
         Outcome::MonitorStop
     }
 
-    pub(super) fn schedule(&mut self, device: &Arc<str>, at: Moment) {
+    pub(super) fn schedule(&mut self, device: &Arc<str>, at: Timestamp) {
         let Some(phone) = self.phones.get_mut(device) else { return };
         self.due.remove(&(phone.due, device.clone()));
         phone.due = at;
@@ -78,7 +78,7 @@ impl IcwsDriver {
         }
     }
 
-    fn log_in(&mut self, device: &Arc<str>, now: Moment) -> Vec<u8> {
+    fn log_in(&mut self, device: &Arc<str>, now: Timestamp) -> Vec<u8> {
         if let Some(phone) = self.phones.get_mut(device) {
             phone.stage = Stage::LoggingIn;
             phone.station_refused = None;
@@ -114,7 +114,7 @@ impl IcwsDriver {
         device: &Arc<str>,
         stage: Stage,
         arrival: Arrival,
-        now: Moment,
+        now: Timestamp,
         outputs: &mut Vec<Output>,
     ) {
         let Some(phone) = self.phones.get_mut(device).filter(|phone| phone.stage == stage) else { return };
@@ -170,7 +170,7 @@ impl IcwsDriver {
     }
 
     /// The phone's calls are known: the user is logged in as soon as the subscription is granted, too.
-    pub(super) fn has_calls(&mut self, device: &Arc<str>, now: Moment, outputs: &mut Vec<Output>) {
+    pub(super) fn has_calls(&mut self, device: &Arc<str>, now: Timestamp, outputs: &mut Vec<Output>) {
         let Some(phone) = self.phones.get_mut(device) else { return };
         if phone.stage == (Stage::Subscribing { is_granted: true }) && phone.queue.is_current {
             phone.stage = Stage::In;
@@ -190,7 +190,7 @@ impl IcwsDriver {
         &mut self,
         device: &Arc<str>,
         refusal: Option<Refusal>,
-        now: Moment,
+        now: Timestamp,
         outputs: &mut Vec<Output>,
     ) {
         outputs.push(self.end_session(device));
@@ -213,7 +213,7 @@ impl IcwsDriver {
         &mut self,
         device: &Arc<str>,
         arrival: &Arrival,
-        now: Moment,
+        now: Timestamp,
         outputs: &mut Vec<Output>,
     ) {
         let Some(phone) = self.phones.get_mut(device).filter(|phone| phone.stage != Stage::Out) else { return };
@@ -231,7 +231,7 @@ impl IcwsDriver {
     }
 
     /// Does what is due for a phone.
-    pub(super) fn run_due(&mut self, device: &Arc<str>, now: Moment, outputs: &mut Vec<Output>) {
+    pub(super) fn run_due(&mut self, device: &Arc<str>, now: Timestamp, outputs: &mut Vec<Output>) {
         let Some(phone) = self.phones.get(device) else { return };
         let is_watched = !phone.xrefs.is_empty() || !phone.waiting.is_empty();
         match phone.stage {

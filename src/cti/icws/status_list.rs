@@ -2,7 +2,7 @@
 
 use lyncpin_cluster::backoff::Backoff;
 use lyncpin_proto::alert::{Alert, AlertKind};
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use serde_json::Value;
 
 use super::wire::{Arrival, Method};
@@ -24,11 +24,11 @@ pub struct StatusList {
     is_outdated: bool,
     is_subscribed: bool,
     failures: u32,
-    read_at: Option<Moment>,
+    read_at: Option<Timestamp>,
 }
 
 impl StatusList {
-    pub fn deadline(&self) -> Option<Moment> {
+    pub fn deadline(&self) -> Option<Timestamp> {
         self.read_at
     }
 
@@ -47,7 +47,7 @@ impl IcwsDriver {
         (!was_open).then(|| Output::Write(self.resource("", RequestKind::StatusList, Method::Get, path, Value::Null)))
     }
 
-    pub(super) fn status_list_read(&mut self, answer: &Arrival, now: Moment, outputs: &mut Vec<Output>) {
+    pub(super) fn status_list_read(&mut self, answer: &Arrival, now: Timestamp, outputs: &mut Vec<Output>) {
         let list = &mut self.status_list;
         list.is_open = false;
         match answer {
@@ -82,7 +82,7 @@ impl IcwsDriver {
         self.report_all(outputs);
     }
 
-    pub(super) fn status_list_watched(&mut self, answer: &Arrival, now: Moment) {
+    pub(super) fn status_list_watched(&mut self, answer: &Arrival, now: Timestamp) {
         let wait_ms = match answer {
             Arrival::Answer { status: 200..300, .. } => return,
             Arrival::Answer { status: 400..500, .. } => UNSUBSCRIBED_MS,

@@ -3,7 +3,7 @@
 //! All links to a contact centre use its active server, so no other link can show that the backup has taken over. But
 //! the backup accepts a log-in only after that. A primary that is merely slow therefore keeps its sessions.
 
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 
 use super::refusal::is_about_account;
 use super::wire::{Arrival, RequestTarget};
@@ -16,17 +16,17 @@ const SILENCE_MS: u64 = 2_000;
 #[derive(Debug, Default)]
 pub struct Switchover {
     /// `None`: the present server has sent something since the last heartbeat.
-    probe_at: Option<Moment>,
+    probe_at: Option<Timestamp>,
     /// Further log-ins could lock the account.
     is_password_refused: bool,
 }
 
 impl Switchover {
-    pub fn deadline(&self) -> Option<Moment> {
+    pub fn deadline(&self) -> Option<Timestamp> {
         if self.is_password_refused { None } else { self.probe_at }
     }
 
-    pub fn note_heartbeat(&mut self, now: Moment) {
+    pub fn note_heartbeat(&mut self, now: Timestamp) {
         self.probe_at.get_or_insert(now.after_ms(SILENCE_MS));
     }
 
@@ -49,7 +49,7 @@ impl Switchover {
 }
 
 impl IcwsDriver {
-    pub(super) fn probe_backups_if_due(&mut self, now: Moment, outputs: &mut Vec<Output>) {
+    pub(super) fn probe_backups_if_due(&mut self, now: Timestamp, outputs: &mut Vec<Output>) {
         if self.switchover.deadline().is_none_or(|at| now < at) {
             return;
         }

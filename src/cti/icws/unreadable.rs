@@ -1,6 +1,6 @@
 //! Messages that lack a part which the driver needs. They are reported, and all calls and statuses are requested again.
 
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::link::Unreadable;
 use serde_json::Value;
 
@@ -12,12 +12,12 @@ const RENEW_EVERY_MS: u64 = 30_000;
 /// When the subscriptions are renewed after an unreadable message.
 #[derive(Debug, Default)]
 pub struct Renewal {
-    pub due: Option<Moment>,
-    not_before: Option<Moment>,
+    pub due: Option<Timestamp>,
+    not_before: Option<Timestamp>,
 }
 
 impl IcwsDriver {
-    pub(super) fn report_if_unreadable(&mut self, message: &Value, now: Moment, outputs: &mut Vec<Output>) {
+    pub(super) fn report_if_unreadable(&mut self, message: &Value, now: Timestamp, outputs: &mut Vec<Output>) {
         let why = match (kind(message), bad_member(message)) {
             _ if !message.is_object() => "a message is no JSON object".into(),
             ("", _) => "a message has no valid __type".into(),
@@ -30,7 +30,7 @@ impl IcwsDriver {
         self.renew_if_due(now, outputs);
     }
 
-    pub(super) fn renew_if_due(&mut self, now: Moment, outputs: &mut Vec<Output>) {
+    pub(super) fn renew_if_due(&mut self, now: Timestamp, outputs: &mut Vec<Output>) {
         if self.renewal.due.take_if(|at| *at <= now).is_some() {
             self.renewal.not_before = Some(now.after_ms(RENEW_EVERY_MS));
             self.subscribe_again(outputs);

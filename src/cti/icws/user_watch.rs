@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use lyncpin_cluster::backoff::Backoff;
 use lyncpin_proto::alert::{Alert, AlertKind};
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use serde_json::json;
 
 use super::refusal::message_of;
@@ -36,14 +36,14 @@ pub struct UserWatch {
     trial_max: Option<usize>,
     /// The list must be sent again when the open request is answered.
     is_outdated: bool,
-    send_at: Option<Moment>,
-    search_at: Option<Moment>,
+    send_at: Option<Timestamp>,
+    search_at: Option<Timestamp>,
     failures: u32,
     searches: u32,
 }
 
 impl UserWatch {
-    pub fn deadline(&self) -> Option<Moment> {
+    pub fn deadline(&self) -> Option<Timestamp> {
         [self.send_at, self.search_at].into_iter().flatten().min()
     }
 
@@ -66,12 +66,12 @@ impl IcwsDriver {
         self.set_fault(FAULT, None);
     }
 
-    pub(super) fn watch_users_soon(&mut self, now: Moment) {
+    pub(super) fn watch_users_soon(&mut self, now: Timestamp) {
         let (soon, send_at) = (now.after_ms(GATHER_MS), &mut self.user_watch.send_at);
         *send_at = Some(send_at.map_or(soon, |at| at.min(soon)));
     }
 
-    pub(super) fn user_watch_tick(&mut self, now: Moment) -> Option<Output> {
+    pub(super) fn user_watch_tick(&mut self, now: Timestamp) -> Option<Output> {
         let watch = &mut self.user_watch;
         let is_search = watch.search_at.take_if(|at| *at <= now).is_some();
         if is_search {
@@ -105,7 +105,7 @@ impl IcwsDriver {
         desired.into_iter().filter(|user| !accepted.contains(user) && !refused.contains_key(user)).collect()
     }
 
-    pub(super) fn users_watched(&mut self, answer: &Arrival, now: Moment) -> Option<Output> {
+    pub(super) fn users_watched(&mut self, answer: &Arrival, now: Timestamp) -> Option<Output> {
         let watch = &mut self.user_watch;
         let on_trial = watch.on_trial.take()?;
         match answer {
@@ -144,7 +144,7 @@ impl IcwsDriver {
         None
     }
 
-    fn search_ended(&mut self, now: Moment) {
+    fn search_ended(&mut self, now: Timestamp) {
         let watch = &mut self.user_watch;
         (watch.trial_max, watch.failures) = (None, 0);
         if watch.refused.is_empty() {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use lyncpin_proto::csta::Failure;
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use serde_json::{Value, json};
 
 use super::phone::Stage;
@@ -32,7 +32,7 @@ impl IcwsDriver {
         &mut self,
         device: &Arc<str>,
         answer: &Arrival,
-        now: Moment,
+        now: Timestamp,
         outputs: &mut Vec<Output>,
     ) {
         if matches!(answer, Arrival::Answer { status: 401, .. }) {
@@ -44,7 +44,7 @@ impl IcwsDriver {
     }
 
     /// Handles a `queueSubscriptionStateMessage`.
-    pub(super) fn subscription_changed(&mut self, message: &Value, now: Moment, outputs: &mut Vec<Output>) {
+    pub(super) fn subscription_changed(&mut self, message: &Value, now: Timestamp, outputs: &mut Vec<Output>) {
         let Some((device, phone)) = self.phone(message["subscriptionId"].as_str().unwrap_or_default()) else { return };
         let state = &message["state"];
         let fault =
@@ -59,7 +59,7 @@ impl IcwsDriver {
     }
 
     /// A phone that was in service keeps its user's session: a log-off would change where their calls go.
-    fn queue_lost(&mut self, device: &Arc<str>, reason: &str, now: Moment, outputs: &mut Vec<Output>) {
+    fn queue_lost(&mut self, device: &Arc<str>, reason: &str, now: Timestamp, outputs: &mut Vec<Output>) {
         let Some(phone) = self.phones.get_mut(device).filter(|phone| phone.stage.is_logged_on()) else { return };
         phone.queue.is_current = false;
         let (was_in, is_monitored) = (phone.stage == Stage::In, !phone.xrefs.is_empty());
@@ -75,7 +75,7 @@ impl IcwsDriver {
     }
 
     /// A snapshot is answered from memory, so this requests the phone's calls again. Events report what differs.
-    pub(super) fn check_calls(&mut self, device: &str, now: Moment) -> Option<Output> {
+    pub(super) fn check_calls(&mut self, device: &str, now: Timestamp) -> Option<Output> {
         let (device, phone) = self.phone(device)?;
         if phone.stage != Stage::In || phone.legs().is_empty() || now.ms_from(phone.checked_at) < CHECK_EVERY_MS {
             return None;

@@ -5,7 +5,7 @@
 
 use lyncpin_proto::config::{Cti, Secret};
 use lyncpin_proto::csta::{Payload, decode};
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::link::Received;
 
 use super::{Entry, Kind};
@@ -53,11 +53,11 @@ impl Player {
 
     fn receive(&mut self, Entry { ms, invoke, text, .. }: &Entry) -> Result<Vec<Output>, LinkBroken> {
         match self {
-            Self::Asterisk(driver) => driver.replay(text.as_bytes(), Moment(*ms)),
-            Self::Icws(driver) => driver.replay(text.as_bytes(), Moment(*ms)),
+            Self::Asterisk(driver) => driver.replay(text.as_bytes(), Timestamp(*ms)),
+            Self::Icws(driver) => driver.replay(text.as_bytes(), Timestamp(*ms)),
             Self::Csta(driver) => {
                 let frame = frame::encode(invoke.unwrap_or(EVENT_ID).min(EVENT_ID), text.as_bytes());
-                driver.received(&frame.map_err(crate::EncodeError::from)?, Moment(*ms))
+                driver.received(&frame.map_err(crate::EncodeError::from)?, Timestamp(*ms))
             }
         }
     }
@@ -106,7 +106,7 @@ pub fn replay(recording: &str) -> Result<Replayed, NoRecording> {
         }
     }
     if let (Player::Asterisk(driver), Some((line, last))) = (&mut player, entries.last()) {
-        replayed.note(*line, driver.replay(&[], Moment(last.ms).after_ms(LAST_MS)));
+        replayed.note(*line, driver.replay(&[], Timestamp(last.ms).after_ms(LAST_MS)));
     }
     Ok(replayed)
 }

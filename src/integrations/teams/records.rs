@@ -7,7 +7,7 @@ use lyncpin_node::store::job::Roster;
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_node::store::site::{Edit, EditError};
 use lyncpin_node::store::{RecordBody, Records};
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::machine::{Batch, Mark, ObjectId};
@@ -24,7 +24,7 @@ impl RecordBody for Mark {
 
 #[derive(PartialEq, Serialize, Deserialize)]
 struct Pause {
-    until: Moment,
+    until: Timestamp,
 }
 
 impl RecordBody for Pause {
@@ -36,7 +36,7 @@ pub(super) fn marks(records: &Records) -> Vec<(ObjectId, Mark)> {
     all.filter_map(|mark| Some((ObjectId::parse(mark.key.strip_prefix(MARKS)?)?, mark.value))).collect()
 }
 
-pub(super) fn paused_until(records: &Records) -> Moment {
+pub(super) fn paused_until(records: &Records) -> Timestamp {
     records.load::<Pause>(PAUSE).ok().flatten().map(|pause| pause.value.until).unwrap_or_default()
 }
 

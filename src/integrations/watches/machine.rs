@@ -8,7 +8,7 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use lyncpin_proto::id::{Moment, SessionId};
+use lyncpin_proto::id::{Timestamp, SessionId};
 use lyncpin_proto::machine::directory::Appearance;
 
 /// A watch continues for this long beside the page. The page's link may not follow the phone's calls yet.
@@ -32,11 +32,11 @@ pub(crate) struct Watches {
     monitors: HashMap<u64, Vec<(SessionId, Appearance)>>,
     phone_of: HashMap<SessionId, u64>,
     /// Phones that may need a step, and since when.
-    unsettled: BTreeMap<u64, Moment>,
+    unsettled: BTreeMap<u64, Timestamp>,
 }
 
 impl Watches {
-    pub fn want(&mut self, phones: Phones, now: Moment) {
+    pub fn want(&mut self, phones: Phones, now: Timestamp) {
         for phone in phones.keys().chain(self.wanted.keys()) {
             if phones.get(phone) != self.wanted.get(phone) {
                 self.unsettled.entry(*phone).or_insert(now);
@@ -46,7 +46,7 @@ impl Watches {
     }
 
     /// A watch or a session of the phone page monitors this phone. `None`: it has ended, or has no monitor.
-    pub fn set_monitor(&mut self, session: &SessionId, phone: Option<Appearance>, now: Moment) {
+    pub fn set_monitor(&mut self, session: &SessionId, phone: Option<Appearance>, now: Timestamp) {
         if let Some(previous) = self.phone_of.remove(session) {
             let mut others = self.monitors.remove(&previous).unwrap_or_default();
             others.retain(|(other, _)| other != session);
@@ -65,7 +65,7 @@ impl Watches {
 
     /// A step is returned again until [`Self::set_monitor`] shows that it is done. At most `begin_max` watches begin, and
     /// only at phones that have needed one since `since`.
-    pub fn steps(&mut self, mut begin_max: usize, since: Moment, now: Moment) -> Vec<Step> {
+    pub fn steps(&mut self, mut begin_max: usize, since: Timestamp, now: Timestamp) -> Vec<Step> {
         let mut steps = Vec::new();
         self.unsettled.retain(|phone, unsettled_at| {
             let wanted = self.wanted.get(phone);
@@ -95,12 +95,12 @@ impl Watches {
 
 #[cfg(test)]
 mod tests {
-    use lyncpin_proto::machine::directory::Directory;
+    use lyncpin_proto::machine::directory::UserIndex;
     use lyncpin_proto::machine::personal_phone::{Choice, own_phones};
 
     use super::*;
 
-    const NOW: Moment = Moment(10);
+    const NOW: Timestamp = Timestamp(10);
 
     fn phone(user: &str, line: u32, device: &str) -> Appearance {
         Appearance::new(format!("sip:{user}@contoso.com"), format!("tel:+1425555{line}"), device)
@@ -114,7 +114,7 @@ mod tests {
         let page = SessionId::new("2");
         let mut watches = Watches::default();
         watches.want([(alice.phone_hash(), alice.clone())].into(), NOW);
-        assert!(watches.steps(0, NOW, NOW).is_empty() && watches.steps(1, Moment(9), NOW).is_empty());
+        assert!(watches.steps(0, NOW, NOW).is_empty() && watches.steps(1, Timestamp(9), NOW).is_empty());
         let mut after = |session: &SessionId, phone: Option<&Appearance>| {
             watches.set_monitor(session, phone.cloned(), NOW);
             assert!(!watches.steps(1, NOW, NOW).contains(&Step::End(watch.clone())), "both overlap at first");
@@ -133,7 +133,7 @@ mod tests {
     #[test]
     fn each_line_is_watched_once_until_its_user_chooses_a_phone() {
         let phones = [phone("alice", 5101, "desk"), phone("alice", 5101, "home"), phone("alice", 5109, "5109")];
-        let users = Directory::new(phones.clone()).unwrap();
+        let users = UserIndex::new(phones.clone()).unwrap();
         let own = |chosen| own_phones(&users, "sip:alice@contoso.com", chosen);
         assert_eq!(own(None), [phones[0].clone(), phones[2].clone()]);
         let home = Choice::of(&phones[1]);

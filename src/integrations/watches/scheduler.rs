@@ -16,8 +16,8 @@ use lyncpin_node::store::changes::Changed;
 use lyncpin_node::store::{Record, job, part_of};
 use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::config::{Config, WatchedPhones};
-use lyncpin_proto::id::{Moment, SessionId};
-use lyncpin_proto::machine::directory::{Appearance, Directory};
+use lyncpin_proto::id::{Timestamp, SessionId};
+use lyncpin_proto::machine::directory::{Appearance, UserIndex};
 use lyncpin_proto::machine::input::Retire;
 use lyncpin_proto::machine::personal_phone::{Choice, own_phones};
 use lyncpin_proto::machine::profile::is_phone_page;
@@ -79,8 +79,8 @@ pub(super) struct WatchScheduler {
     /// The sessions that were read, and whether each is one of the phone page. Only those are read again.
     is_page: HashMap<SessionId, bool>,
     /// The list from which the wanted phones were taken. `None`: a choice has changed since.
-    users: Option<Arc<Directory>>,
-    users_read_at: Moment,
+    users: Option<Arc<UserIndex>>,
+    users_read_at: Timestamp,
     /// The readers of calls at that time.
     readers: Option<Arc<BTreeSet<String>>>,
     /// The chosen phones at that time, by the key of the person's record.
@@ -99,7 +99,7 @@ impl WatchScheduler {
             watches: Watches::default(),
             is_page: HashMap::new(),
             users: None,
-            users_read_at: Moment(0),
+            users_read_at: Timestamp(0),
             readers: None,
             choices: HashMap::new(),
         };
@@ -188,14 +188,14 @@ impl WatchScheduler {
     }
 
     fn are_users_outdated(&self) -> bool {
-        let is_current = self.users.as_ref().is_some_and(|users| Arc::ptr_eq(users, &self.node.rules.load().directory));
+        let is_current = self.users.as_ref().is_some_and(|users| Arc::ptr_eq(users, &self.node.session_config.load().user_index));
         let readers = self.node.call_feed.readers.load();
         let is_current = is_current && self.readers.as_ref().map(Arc::as_ptr) == readers.as_ref().map(Arc::as_ptr);
         !self.is_idle() && !is_current && self.node.clock.now().ms_from(self.users_read_at) >= USERS_EVERY_MS
     }
 
     fn read_users(&mut self) {
-        let users = self.node.rules.load().directory.clone();
+        let users = self.node.session_config.load().user_index.clone();
         self.choices = personal_phone::choices(&self.node.records).collect();
         self.readers = self.node.call_feed.readers.load_full();
         let has_reader = |user: &str| self.readers.as_ref().is_some_and(|all| all.contains(&personal_phone::key(user)));
@@ -231,7 +231,7 @@ impl WatchScheduler {
     async fn act(&mut self) {
         let node = self.node.clone();
         let delay_ms = if job::is_worker(&node.records) { 0 } else { SECOND_CHOICE_MS };
-        let since = Moment(node.clock.now().0.saturating_sub(delay_ms));
+        let since = Timestamp(node.clock.now().0.saturating_sub(delay_ms));
         let room = node.sessions_max.saturating_sub(node.routes.sessions_count()).min(AT_ONCE);
         let room = if node.may_act() && !node.takes_no_more_users() { room } else { 0 };
 

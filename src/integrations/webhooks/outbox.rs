@@ -7,7 +7,7 @@ use lyncpin_node::calls::{OUTBOX, QueuedEvent, Stage};
 use lyncpin_node::store::Records;
 use lyncpin_node::store::site::Edit;
 use lyncpin_proto::config::{WebhookEvent, WebhookReceiver};
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 
 use super::machine::Event;
 use super::status::Stored;
@@ -29,7 +29,7 @@ pub(super) fn load(records: &Records, key: &str) -> Option<QueuedEvent> {
 }
 
 pub(super) fn summary(key: Arc<str>, queued: &QueuedEvent) -> Event {
-    Event { at: Moment(queued.waiting_since_ms()), kind: kind(queued), call: queued.event.call.id.as_str().into(), key }
+    Event { at: Timestamp(queued.waiting_since_ms()), kind: kind(queued), call: queued.event.call.id.as_str().into(), key }
 }
 
 pub(super) fn waits_for(queued: &QueuedEvent, receiver: &WebhookReceiver) -> bool {

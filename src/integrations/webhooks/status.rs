@@ -5,7 +5,7 @@ use lyncpin_node::store::site::{Edit, EditError};
 use lyncpin_node::store::{RecordBody, Records};
 use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::config::WebhookReceiver;
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::text::plural::counted;
 use serde::{Deserialize, Serialize};
 
@@ -78,7 +78,7 @@ impl Status {
         ReceiverView { name, address, state, queued, delivered, late, dropped, failures }
     }
 
-    pub fn alerts(&self, name: &str, now: Moment) -> Vec<Alert> {
+    pub fn alerts(&self, name: &str, now: Timestamp) -> Vec<Alert> {
         let report = &self.report;
         let reason = report.failures.first().map_or("", |failure| &failure.message);
         let problem = match report.state() {

@@ -7,7 +7,7 @@ use lyncpin_node::calls::{CallEvent, OUTBOX, PhoneCall, QueuedEvent, Stage};
 use lyncpin_node::clock::Clock;
 use lyncpin_node::store::{Claims, FencedStore, MemoryStore, Records};
 use lyncpin_proto::config::{WebhookEvent, WebhookReceiver};
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::call_journal::PartyChange;
 use tokio::time::{sleep, timeout};
 
@@ -43,7 +43,7 @@ fn receiver(name: &str) -> WebhookReceiver {
 
 impl Site {
     fn new() -> Self {
-        let clock = Clock::starting_at(Moment(1_800_000_000_000));
+        let clock = Clock::starting_at(Timestamp(1_800_000_000_000));
         Self { store: Arc::default(), clock, is_up: Cell::new(false), accepted: RefCell::default() }
     }
 

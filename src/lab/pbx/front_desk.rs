@@ -7,7 +7,7 @@ use std::time::Duration;
 use lyncpin_cti::csta::{frame, lab_front_desk};
 use lyncpin_node::clock::now_ms;
 use lyncpin_proto::csta::LocalState;
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::whole_call::{FrontDesk, NamedParty, Queue, QueueMember, WaitingCaller};
 
 use super::model::{At, Emitted, Model};
@@ -111,7 +111,7 @@ impl Model {
             let number = self.call(at.call).calling.as_device().unwrap_or_default().to_owned();
             let party = NamedParty { number, ..NamedParty::default() };
             let caller =
-                WaitingCaller { id: format!("{:?}", at.call), party, since: Moment(now_ms()), known_to: Vec::new() };
+                WaitingCaller { id: format!("{:?}", at.call), party, since: Timestamp(now_ms()), known_to: Vec::new() };
             let space = if is_parked { desk.free_space(&before) } else { None };
             desk.waiting.insert(at.call, Waiting { caller, space });
         }

@@ -71,7 +71,7 @@ impl Test {
         let user_list = user_list.current();
         let system = config.system_of_link(&link);
         let numbers = Numbers {
-            directory: &user_list,
+            user_index: &user_list,
             plan: &plan,
             phone_context: &config.sip.phone_context,
             link: &link,
@@ -159,7 +159,7 @@ fn write_shown(out: &mut impl Write, numbers: Numbers<'_>, label: &str, tel: &Te
         write_row(out, label, &shown, "the number is uncertain")?;
         return write_readings(out, numbers, "after a click", &shown, Source::Person, "");
     }
-    if !tel.is_global() && numbers.directory.line_of_device(&tel.number, numbers.system).is_some() {
+    if !tel.is_global() && numbers.user_index.line_of_device(&tel.number, numbers.system).is_some() {
         return write_row(out, label, &shown, COLLEAGUE);
     }
     write_row(out, label, &shown, &numbers.plan.shown_from(tel, origin, numbers.link).by.to_string())

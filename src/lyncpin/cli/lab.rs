@@ -30,7 +30,7 @@ pub enum Lab {
     #[command(name = "office", hide = true)]
     LoadGenerator(LoadGeneratorOptions),
     /// Print a users file (CSV) with generated users.
-    Directory(Directory),
+    Directory(DirectoryOptions),
 }
 
 /// Runs until Ctrl-C.
@@ -97,7 +97,7 @@ The control port takes one JSON object a line:
 
 /// Users `user10001@contoso.com`, ... with extensions counted upwards.
 #[derive(Debug, Args)]
-pub struct Directory {
+pub struct DirectoryOptions {
     /// Number of users.
     #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..=200_000))]
     pub count: u32,
@@ -266,7 +266,7 @@ fn runtime() -> io::Result<tokio::runtime::Runtime> {
     tokio::runtime::Builder::new_multi_thread().enable_all().build()
 }
 
-impl Directory {
+impl DirectoryOptions {
     pub fn run(&self, out: &mut impl Write) -> io::Result<ExitCode> {
         let mut out = BufWriter::new(out);
         writeln!(out, "sip,line,device,partition,licensed")?;
@@ -304,7 +304,7 @@ mod tests {
     fn the_printed_users_are_a_users_file() {
         let folder = tempfile::tempdir().expect("folder");
         let path = folder.path().join("users.csv");
-        let made = Directory {
+        let made = DirectoryOptions {
             count: 20_000,
             first_extension: 10_001,
             domain: "contoso.com".to_owned(),
@@ -314,9 +314,9 @@ mod tests {
         let mut config = Config::default();
         config.users.file = Some(path);
         let loaded = lyncpin_users::files::load(&config, &Lines::default()).expect("good");
-        assert_eq!((loaded.users.directory.len(), loaded.warnings), (20_000, Vec::new()));
-        let appearance = loaded.users.directory.appearance("sip:user30000@contoso.com", None).expect("the last one");
+        assert_eq!((loaded.users.user_index.len(), loaded.warnings), (20_000, Vec::new()));
+        let appearance = loaded.users.user_index.appearance("sip:user30000@contoso.com", None).expect("the last one");
         assert_eq!((appearance.line.as_str(), appearance.device.as_str()), ("tel:+142555530000;ext=30000", "30000"));
-        println!("{} bytes on the heap for 20,000 users", loaded.users.directory.heap_bytes());
+        println!("{} bytes on the heap for 20,000 users", loaded.users.user_index.heap_bytes());
     }
 }

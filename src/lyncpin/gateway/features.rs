@@ -30,12 +30,12 @@ use lyncpin_site::turn::StopTurn;
 use lyncpin_trunk::feature::{Listeners, Trunk};
 use lyncpin_users::UserList;
 use lyncpin_users::feature::Users;
-use lyncpin_users::files::DirectoryWatch;
+use lyncpin_users::files::UsersFileWatch;
 
 /// The parts of features that must exist before the node does.
 pub(super) struct Prepared<'a> {
     pub user_list: Arc<UserList>,
-    pub users_file: Arc<DirectoryWatch>,
+    pub users_file: Arc<UsersFileWatch>,
     pub inner_front_end: InnerFrontEnd,
     pub trunk_listeners: Option<&'a Listeners>,
     /// `None`: the node has no configuration file.
@@ -76,7 +76,7 @@ impl Features {
             all.add(Users::new(context, user_list, users_file, Box::new(move |records| presences.all(records))));
         let accounts = all.add(Accounts::new(context, &users.list));
         let people = all.add(People::new(context, &users, &accounts));
-        users.register.get_or_init(|| people.clone());
+        users.registry.get_or_init(|| people.clone());
         all.add(LyncAccess::new(context, &people));
         let phone_check = all.add(PhoneCheck::new(context, &users.list));
         all.add(Acceptance::new(context, inner_front_end.clone()));

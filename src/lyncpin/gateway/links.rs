@@ -118,12 +118,12 @@ fn link_child(
 fn phone_names(link: &Cti, node: Arc<Node>, users: Arc<UserList>) -> Arc<dyn Fn(Vec<NamedPhone>, bool) + Send + Sync> {
     let name = link.name.clone();
     Arc::new(move |mut phones, is_all| {
-        let rules = node.rules.load();
+        let config = node.session_config.load();
         phones.retain_mut(|phone| {
-            let uri = uri_of_number(&rules.dial_plan, &phone.number);
+            let uri = uri_of_number(&config.dial_plan, &phone.number);
             uri.map(|uri| phone.number = uri).is_some()
         });
-        users.name_phones(&name, rules.systems.get(&name).cloned(), phones, is_all);
+        users.name_phones(&name, config.systems.get(&name).cloned(), phones, is_all);
     })
 }
 

@@ -16,7 +16,7 @@ use lyncpin_node::store::voter::LocalVoter;
 use lyncpin_node::store::{FencedStore, MemoryStore, Records};
 use lyncpin_node::transport::PreferredCertificate;
 use lyncpin_proto::config::{Cluster, Config, WithoutQuorum};
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::alone::Mode;
 use lyncpin_site::settings::NodeSettings;
 use lyncpin_trunk::records::CALL_READER;
@@ -92,7 +92,7 @@ impl Membership {
         let modes = match &mut self.modes {
             Some(modes) => modes,
             none => {
-                none.insert(Modes::new(ClusterNode::start(config).await?, Clock::starting_at(Moment(0)), CALL_READER))
+                none.insert(Modes::new(ClusterNode::start(config).await?, Clock::starting_at(Timestamp(0)), CALL_READER))
             }
         };
         self.starting.insert(StartingBackend::of(config)).report_to(modes.voter());

@@ -28,7 +28,7 @@ use std::time::Duration;
 use futures_util::future::{OptionFuture, select_all};
 use lyncpin_admin::feature::certificates::Certificates;
 use lyncpin_admin::feature::listen::{certificates_child, listen};
-pub use lyncpin_admin::feature::rules::rules;
+pub use lyncpin_admin::feature::rules::session_config;
 pub use lyncpin_admin::feature::start_error::StartError;
 use lyncpin_admin::feature::tls::Engines;
 pub use lyncpin_admin::feature::tls::check_certificates;
@@ -57,7 +57,7 @@ use lyncpin_proto::alert::AlertKind;
 use lyncpin_proto::config::{Cluster, Config, WithoutQuorum};
 use lyncpin_proto::machine::alone::Mode;
 use lyncpin_site::phone_page::InnerFrontEnd;
-use lyncpin_users::files::{DirectoryWatch, dial_plan_at_start};
+use lyncpin_users::files::{UsersFileWatch, dial_plan_at_start};
 use lyncpin_users::{FileRead, UserList};
 use tokio::sync::watch;
 use tracing::error;
@@ -115,7 +115,7 @@ pub struct Gateway {
 impl Gateway {
     /// Starts everything the configuration names and returns when the listeners are bound. Without a quorum, this
     /// gateway serves no users: serving alone takes a second one, which `lyncpin serve` starts.
-    pub async fn start(config: Config, users_file: Arc<DirectoryWatch>, options: Options) -> Result<Self, StartError> {
+    pub async fn start(config: Config, users_file: Arc<UsersFileWatch>, options: Options) -> Result<Self, StartError> {
         let mut membership = Membership::new(WithoutQuorum::Stop);
         membership.lone_store.clone_from(&options.store);
         Self::start_as(&mut membership, config, users_file, options).await
@@ -125,7 +125,7 @@ impl Gateway {
     pub(crate) async fn start_as(
         membership: &mut Membership,
         config: Config,
-        users_file: Arc<DirectoryWatch>,
+        users_file: Arc<UsersFileWatch>,
         options: Options,
     ) -> Result<Self, StartError> {
         // The ports are bound first, so a taken one ends the start before this gateway joins the cluster.
@@ -160,13 +160,13 @@ impl Gateway {
         let book = users.clone();
         let inner = InnerFrontEnd::new(&name);
         let connect = inner.reachable(&records, connect);
-        let rules = Arc::new(rules(&config, users.in_use().directory.clone(), plan, bound_port));
+        let session_config = Arc::new(session_config(&config, users.in_use().user_index.clone(), plan, bound_port));
         let links = Links::new(config.cti.iter().map(|link| (link.name.clone(), config.system_of(link))))?;
         let call_feed = CallFeed::new(records.clone(), Clock::start(), &config);
         call_feed.describe.get_or_init(|| {
             let users = users.clone();
             Box::new(move |user: &str, line: &str| {
-                EventPerson::new(user, line, &users.in_use().directory, &users.phone_book_at_hand())
+                EventPerson::new(user, line, &users.in_use().user_index, &users.phone_book_at_hand())
             })
         });
         call_feed.continue_queue(&mut membership.unwritten_calls);
@@ -184,7 +184,7 @@ impl Gateway {
             history: history::open(&config, writes_files),
             name_of,
             centre: Arc::new(CentreBoard::new(config.presence.is_used())),
-            ..Node::new(rules, Clock::start(), records, links, connect)
+            ..Node::new(session_config, Clock::start(), records, links, connect)
         });
         let is_drained = membership.is_drained && !serves_alone;
         backend::set_drained(&node, is_drained);

@@ -1,6 +1,6 @@
 //! The actors' entries in the history, in plain words.
 
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::effect::EndReason;
 use lyncpin_proto::machine::profile::is_phone_page;
 use lyncpin_proto::machine::session::Session;
@@ -96,7 +96,7 @@ fn of_session(session: &Session, entry: Entry) -> Entry {
 }
 
 /// "after 3 min 12 s"
-fn after(started_at: Moment, now: Moment) -> String {
+fn after(started_at: Timestamp, now: Timestamp) -> String {
     format!("after {}", length(now.ms_from(started_at)))
 }
 

@@ -7,7 +7,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use bytes::Bytes;
-use lyncpin_proto::id::{Moment, SessionId};
+use lyncpin_proto::id::{Timestamp, SessionId};
 use lyncpin_proto::machine::handover::Report;
 use serde::de::{self, DeserializeOwned};
 use serde::{Deserialize, Serialize};
@@ -34,7 +34,7 @@ pub enum PeerRequest {
     /// Offers several sessions, each like `Take`.
     TakeAll { offers: Vec<Offer> },
     /// A session of the sender has signed in. The receiver ends an older session of the same endpoint.
-    Supersede { endpoint: String, by: SessionId, began: Moment },
+    Supersede { endpoint: String, by: SessionId, began: Timestamp },
     /// This flow of the sender has closed. Messages from it were relayed to the receiver.
     Closed { flow: u64, is_broken: bool },
     #[serde(rename = "trunk")]
@@ -177,7 +177,7 @@ mod tests {
                 r#"{"TakeAll":{"offers":[{"session":"5f","version":12}]}}"#,
             ),
             (
-                PeerRequest::Supersede { endpoint: "sip:a@b;epid=1".into(), by: session(), began: Moment(17) },
+                PeerRequest::Supersede { endpoint: "sip:a@b;epid=1".into(), by: session(), began: Timestamp(17) },
                 r#"{"Supersede":{"endpoint":"sip:a@b;epid=1","by":"5f","began":17}}"#,
             ),
             (PeerRequest::Closed { flow, is_broken: true }, r#"{"Closed":{"flow":7,"is_broken":true}}"#),

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use lyncpin_proto::machine::api_token::TokenScope;
 use lyncpin_proto::machine::directory::{Appearance, address_of_record};
-use lyncpin_proto::machine::personal_phone::{Choice, PersonalPhone, own_phones};
+use lyncpin_proto::machine::personal_phone::{Choice, UserProfile, own_phones};
 use tokio::time::sleep;
 use tracing::warn;
 
@@ -20,13 +20,13 @@ const INHERITED_AFTER: Duration = Duration::from_secs(5);
 /// Users of a shared phone to whom its calls are credited.
 const SHARERS_MAX: usize = 16;
 
-impl RecordBody for PersonalPhone {
-    const KIND: u8 = RecordType::PersonalPhone as u8;
+impl RecordBody for UserProfile {
+    const KIND: u8 = RecordType::UserProfile as u8;
     const KEYS: &'static [&'static str] = &["/id"];
 }
 
 /// Prefix of the keys.
-pub const PREFIX: &str = RecordType::PersonalPhone.prefix();
+pub const PREFIX: &str = RecordType::UserProfile.prefix();
 
 /// The key for a SIP address, in any of its spellings.
 pub fn key(sip: &str) -> String {
@@ -36,7 +36,7 @@ pub fn key(sip: &str) -> String {
 
 /// The phone that this user has chosen. `None`: no phone, or the record cannot be read.
 pub fn choice(records: &Records, sip: &str) -> Option<Choice> {
-    match records.load::<PersonalPhone>(&key(sip)) {
+    match records.load::<UserProfile>(&key(sip)) {
         Ok(loaded) => loaded?.value.chosen,
         Err(error) => {
             warn!(user = sip, reason = %error, "the chosen phone cannot be read; the user's usual one is used");
@@ -47,14 +47,14 @@ pub fn choice(records: &Records, sip: &str) -> Option<Choice> {
 
 /// The user of this entry, and all who share the phone.
 pub fn users_of_phone(node: &Node, phone: &Appearance) -> Vec<String> {
-    let rules = node.rules.load();
+    let config = node.session_config.load();
     let mut users = vec![phone.sip.clone()];
-    for entry in rules.directory.entries_of_device(&phone.device, phone.system.as_deref()) {
+    for entry in config.user_index.entries_of_device(&phone.device, phone.system.as_deref()) {
         if users.len() >= SHARERS_MAX || users.iter().any(|user| user == entry.sip) {
             continue;
         }
         let chosen = choice(&node.records, entry.sip);
-        let phones = own_phones(&rules.directory, entry.sip, chosen.as_ref());
+        let phones = own_phones(&config.user_index, entry.sip, chosen.as_ref());
         if phones.iter().any(|own| own.phone_hash() == phone.phone_hash()) {
             users.push(entry.sip.to_owned());
         }
@@ -74,7 +74,7 @@ pub(crate) fn credited_users(node: &Node, phone: &Appearance, is_watched: bool) 
     }
     let mut at_page: Vec<(String, Option<u64>)> = Vec::new();
     for user in &all {
-        let Ok(Some(loaded)) = node.records.load::<PersonalPhone>(&key(user)) else { continue };
+        let Ok(Some(loaded)) = node.records.load::<UserProfile>(&key(user)) else { continue };
         let record = loaded.value;
         let has_reader = !is_watched && record.tokens.all.iter().any(|token| token.scope == TokenScope::Events);
         let is_signed_in = record.sign_ins(node.clock.now().0).next().is_some();
@@ -93,7 +93,7 @@ pub(crate) fn credited_users(node: &Node, phone: &Appearance, is_watched: bool) 
 
 /// The phones that users have chosen, each with the key of the user's record.
 pub fn choices(records: &Records) -> impl Iterator<Item = (String, Choice)> {
-    let people = records.load_partial::<PersonalPhone, PersonalPhone>(PREFIX).flatten();
+    let people = records.load_partial::<UserProfile, UserProfile>(PREFIX).flatten();
     people.filter_map(|person| Some((person.key.to_string(), person.value.chosen?)))
 }
 

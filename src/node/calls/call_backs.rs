@@ -13,7 +13,7 @@ use lyncpin_proto::machine::call_back::{CORRECTION_MS, CallBack, Owner, Shortlis
 use lyncpin_proto::machine::call_journal::result::CallResult;
 use lyncpin_proto::machine::device::is_same_number;
 use lyncpin_proto::machine::person_id::{Address, PersonId};
-use lyncpin_proto::machine::personal_phone::PersonalPhone;
+use lyncpin_proto::machine::personal_phone::UserProfile;
 
 use super::privacy::Privacy;
 use super::writer::AT_ONCE;
@@ -176,8 +176,8 @@ impl CallFeed {
         let mut accounts = BTreeMap::new();
         let Some(person_at) = self.person_at.get() else { return accounts };
         for user in users {
-            let Ok(Some(stored)) = self.records.load::<PersonalPhone>(&personal_phone::key(user)) else { continue };
-            if let Some(account) = stored.value.domain_holder()
+            let Ok(Some(stored)) = self.records.load::<UserProfile>(&personal_phone::key(user)) else { continue };
+            if let Some(account) = stored.value.domain_owner()
                 && let Some(person) = person_at(&Address::of(user))
                 && stored.value.person.as_ref().is_none_or(|named| *named == person)
             {
@@ -220,7 +220,7 @@ impl CallFeed {
         // Messages get the room first, and then the newest calls.
         pending.sort();
         let mut room = Room::default();
-        for stored in self.records.load_partial::<PersonalPhone, PersonalPhone>(personal_phone::PREFIX).flatten() {
+        for stored in self.records.load_partial::<UserProfile, UserProfile>(personal_phone::PREFIX).flatten() {
             if let Some(person) = stored.value.person {
                 room.of_page_users.insert(person, Shortlist::default());
             }

@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::call_journal::{Journal, RECENT_MAX, WEEK_CALLS_MAX, WEEK_MS};
 use serde::{Deserialize, Serialize};
 
@@ -106,7 +106,7 @@ impl CallFeed {
     pub(super) fn kept(&self, mut calls: Vec<PhoneCall>) -> Option<EarlierCalls> {
         let now = self.clock.now();
         calls.retain_mut(|call| self.privacy.keep(call, now));
-        calls.iter().any(|call| now.ms_from(Moment(call.last_ms())) < WEEK_MS).then_some(EarlierCalls { calls })
+        calls.iter().any(|call| now.ms_from(Timestamp(call.last_ms())) < WEEK_MS).then_some(EarlierCalls { calls })
     }
 }
 

@@ -5,7 +5,7 @@ use std::sync::{Arc, OnceLock};
 
 use arc_swap::ArcSwapOption;
 use lyncpin_proto::config::{CallRecords, Calls, Config};
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::call_journal::{Journal, OpenCall, RECENT_MAX, WEEK_CALLS_MAX};
 use lyncpin_proto::machine::directory::user_hash;
 use lyncpin_proto::machine::monitored_call::MonitoredCall;
@@ -54,7 +54,7 @@ pub struct CallFeed {
     pub readers: ArcSwapOption<BTreeSet<String>>,
     /// The phone page is on.
     pub(crate) has_page: bool,
-    /// Set by the register of people, before the first call is written.
+    /// Set by the person registry, before the first call is written.
     pub person_at: OnceLock<PersonAt>,
     /// Set by the gateway, which has the phone book.
     pub describe: OnceLock<Describe>,
@@ -287,7 +287,7 @@ impl CallFeed {
     }
 
     /// The keys of the journals with finished calls that are no longer needed.
-    pub(super) fn outdated(&self, now: Moment) -> Vec<Arc<str>> {
+    pub(super) fn outdated(&self, now: Timestamp) -> Vec<Arc<str>> {
         let index = self.index.lock();
         let mut keys = Vec::new();
         for (key, phone) in &index.phones {

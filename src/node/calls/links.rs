@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, HashMap, HashSet};
 
 use lyncpin_proto::config::Config;
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::call_journal::{OpenCall, Source};
 use parking_lot::Mutex;
 use tokio::sync::watch;
@@ -28,10 +28,10 @@ pub(super) struct Links {
 /// The calls of one link since it last came up. They are kept while it is down.
 struct LinkCalls {
     system: Option<String>,
-    listed_at: Moment,
+    listed_at: Timestamp,
     /// The legs of each call, by its id.
     open: HashMap<String, Vec<String>>,
-    ended: HashMap<String, Moment>,
+    ended: HashMap<String, Timestamp>,
     /// The calls that were open when the link went down, until it reports them again or their journals end them.
     lost: HashMap<String, LostWithLink>,
 }
@@ -39,7 +39,7 @@ struct LinkCalls {
 /// A call whose link has gone down. Its server may have crashed, or may only stand still.
 #[derive(Clone, Copy)]
 struct LostWithLink {
-    last_answer: Moment,
+    last_answer: Timestamp,
     /// No node reaches its server.
     is_out_of_reach: bool,
 }
@@ -77,7 +77,7 @@ impl Links {
     }
 
     /// The last answer of the call's server, if the call was lost with its link.
-    pub fn last_answer_about(&self, open: &OpenCall) -> Option<Moment> {
+    pub fn last_answer_about(&self, open: &OpenCall) -> Option<Timestamp> {
         self.lost(open).map(|lost| lost.last_answer)
     }
 
@@ -105,7 +105,7 @@ impl Links {
     }
 
     /// Forgets the calls that have ended long enough ago.
-    pub fn forget_ended(&self, now: Moment) {
+    pub fn forget_ended(&self, now: Timestamp) {
         for link in self.by_name.lock().values_mut() {
             link.ended.retain(|_, at| now.ms_from(*at) < ENDED_MS);
         }
@@ -126,7 +126,7 @@ impl CallFeed {
         by_name.insert(link.to_owned(), calls);
     }
 
-    pub(crate) fn link_is_down(&self, link: &str, last_answer: Moment) {
+    pub(crate) fn link_is_down(&self, link: &str, last_answer: Timestamp) {
         let mut by_name = self.links.by_name.lock();
         let Some(LinkCalls { open, lost, .. }) = by_name.get_mut(link) else { return };
         for id in open.keys() {
@@ -141,7 +141,7 @@ impl CallFeed {
         let Some(LinkCalls { open, lost, .. }) = by_name.get_mut(link) else { return };
         for (_, call) in lost.iter_mut().filter(|(id, _)| open.contains_key(*id)) {
             if is_reached && now.ms_from(call.last_answer) >= NOTICED_WITHIN_MS {
-                call.last_answer = Moment(now.0.saturating_sub(NOTICED_WITHIN_MS));
+                call.last_answer = Timestamp(now.0.saturating_sub(NOTICED_WITHIN_MS));
             }
             if std::mem::replace(&mut call.is_out_of_reach, !is_reached) == is_reached {
                 self.links.reach.send_replace(());
@@ -203,15 +203,15 @@ mod tests {
         }
 
         let mut reach = feed.watch_reach();
-        feed.link_is_down("primary", Moment(7));
-        assert_eq!(state("ends"), (false, Some(Moment(7))));
+        feed.link_is_down("primary", Timestamp(7));
+        assert_eq!(state("ends"), (false, Some(Timestamp(7))));
         feed.other_node_reaches("primary", false);
-        assert_eq!(["ends", "other", "twin"].map(state), [(true, Some(Moment(7))), (false, None), (false, None)]);
+        assert_eq!(["ends", "other", "twin"].map(state), [(true, Some(Timestamp(7))), (false, None), (false, None)]);
         assert!(reach.has_changed().unwrap());
 
         feed.other_node_reaches("primary", true);
         let (is_out_of_reach, last_answer) = state("ends");
-        assert!(!is_out_of_reach && last_answer > Some(Moment(7)));
+        assert!(!is_out_of_reach && last_answer > Some(Timestamp(7)));
 
         feed.other_node_reaches("primary", false);
         reach.mark_unchanged();

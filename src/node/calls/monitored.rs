@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::call_back::{CallBack, Closing};
 use lyncpin_proto::machine::call_journal::{Journal, PhoneCall};
 use lyncpin_proto::machine::monitored_call::{Check, LegReport, MonitoredCall, Observer, CallBackDecision, journal_of_call};
@@ -31,8 +31,8 @@ const SLOW_SEARCH_MS: u64 = 60_000;
 struct Timers {
     key: String,
     system: Option<String>,
-    deadline: Option<Moment>,
-    orphaned_at: Option<Moment>,
+    deadline: Option<Timestamp>,
+    orphaned_at: Option<Timestamp>,
     observers: Vec<Observer>,
 }
 
@@ -43,7 +43,7 @@ pub(super) struct MonitoredCalls {
     timers: Mutex<BTreeMap<Arc<str>, Timers>>,
     observers: Mutex<Vec<Weak<Observer>>>,
     /// Reports that let the other node's go first, each until its time.
-    yielding: Mutex<Vec<(Moment, LegReport)>>,
+    yielding: Mutex<Vec<(Timestamp, LegReport)>>,
 }
 
 impl MonitoredCalls {
@@ -73,15 +73,15 @@ impl MonitoredCalls {
 }
 
 /// Since when each link has been up, by its name.
-type UpSince = BTreeMap<String, Moment>;
+type UpSince = BTreeMap<String, Timestamp>;
 
 /// See [`Check::searched_until`].
-fn searched_until(system: &Option<String>, links: &Links, up_since: &UpSince, now: Moment) -> Moment {
+fn searched_until(system: &Option<String>, links: &Links, up_since: &UpSince, now: Timestamp) -> Timestamp {
     if links.of_system(system).next().is_none() {
-        return Moment(now.0.saturating_sub(SLOW_SEARCH_MS));
+        return Timestamp(now.0.saturating_sub(SLOW_SEARCH_MS));
     }
     let has_all = links.of_system(system).all(|link| link.unmonitored_phones.load(Ordering::Relaxed) == 0);
-    let until = Moment(now.0.saturating_sub(if has_all { SEARCH_MS } else { SLOW_SEARCH_MS }));
+    let until = Timestamp(now.0.saturating_sub(if has_all { SEARCH_MS } else { SLOW_SEARCH_MS }));
     for link in links.of_system(system) {
         if let Some(since) = up_since.get(&link.name)
             && *since <= until
@@ -89,7 +89,7 @@ fn searched_until(system: &Option<String>, links: &Links, up_since: &UpSince, no
             return until;
         }
     }
-    Moment::default()
+    Timestamp::default()
 }
 
 impl CallFeed {
@@ -150,7 +150,7 @@ impl CallFeed {
         std::future::pending().await
     }
 
-    fn due_checks(&self, links: &Links, up_since: &UpSince, now: Moment) -> Vec<Check> {
+    fn due_checks(&self, links: &Links, up_since: &UpSince, now: Timestamp) -> Vec<Check> {
         let this_node = self.records.incarnation();
         let members = self.records.store().members();
         let delay_ms = if job::is_worker(&self.records) { 0 } else { SECOND_CHOICE_MS };

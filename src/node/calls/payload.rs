@@ -2,7 +2,7 @@
 
 use lyncpin_proto::machine::call_journal::result::{CallFailure, CallResult};
 use lyncpin_proto::machine::dial_plan::is_uncertain;
-use lyncpin_proto::machine::directory::Directory;
+use lyncpin_proto::machine::directory::UserIndex;
 use lyncpin_proto::machine::phone_book::PhoneBook;
 use lyncpin_proto::machine::tel::Tel;
 use serde::{Deserialize, Serialize};
@@ -80,7 +80,7 @@ pub struct EventPerson {
 
 impl EventPerson {
     /// `line`: that of the call. If it is none of the user's, the extension is that of the user's first line.
-    pub fn new(user: &str, line: &str, users: &Directory, book: &PhoneBook) -> Self {
+    pub fn new(user: &str, line: &str, users: &UserIndex, book: &PhoneBook) -> Self {
         let person = book.contact_of(user).unwrap_or_default().person;
         let entry = users.appearances_of(user).min_by_key(|entry| entry.line != line);
         Self {
@@ -172,7 +172,7 @@ mod tests {
     #[test]
     fn a_person_has_the_extension_of_the_line_with_the_call() {
         let lines = [("tel:+14255550101;ext=5101", "SEP1"), ("tel:+14255550109", "5109"), ("tel:+14255550108", "desk")];
-        let users = Directory::new(lines.map(|(line, device)| Appearance::new(ALICE, line, device))).unwrap();
+        let users = UserIndex::new(lines.map(|(line, device)| Appearance::new(ALICE, line, device))).unwrap();
         for (line, wanted) in [("", Some("5101")), (lines[1].0, Some("5109")), (lines[2].0, None)] {
             let person = EventPerson::new(ALICE, line, &users, &PhoneBook::default());
             assert_eq!(json!(person), json!({ "user": ALICE, "name": null, "mail": null, "extension": wanted }));
@@ -201,7 +201,7 @@ mod tests {
                 .unwrap();
         let example = guide.split("```").find_map(|part| part.strip_prefix("json"));
         let example: Value = serde_json::from_str(example.unwrap()).unwrap();
-        let users = Directory::new([Appearance::new(ALICE, call.line.as_str(), "5101")]).unwrap();
+        let users = UserIndex::new([Appearance::new(ALICE, call.line.as_str(), "5101")]).unwrap();
         let person =
             Person { name: "Alice Beck".to_owned(), mail: "alice@contoso.com".to_owned(), ..Person::default() };
         let book = PhoneBook::new([Contact { person, sip: ALICE.to_owned(), ..Contact::default() }]);

@@ -1,7 +1,7 @@
 //! How much of an ended call is kept, and for how long.
 
 use lyncpin_proto::config::{CallRecords, Config};
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::tel::Tel;
 
 use super::PhoneCall;
@@ -25,7 +25,7 @@ impl Privacy {
     }
 
     /// Removes what may not be kept. False: the whole call must go.
-    pub fn keep(self, call: &mut PhoneCall, now: Moment) -> bool {
+    pub fn keep(self, call: &mut PhoneCall, now: Timestamp) -> bool {
         if self.list == CallRecords::Masked {
             call.name.clear();
             call.label.clear();
@@ -38,8 +38,8 @@ impl Privacy {
         self.list != CallRecords::Off && !self.has_expired(call.last_ms(), now)
     }
 
-    pub fn has_expired(self, ended_ms: u64, now: Moment) -> bool {
-        now.ms_from(Moment(ended_ms)) >= u64::from(self.days_max) * DAY_MS
+    pub fn has_expired(self, ended_ms: u64, now: Timestamp) -> bool {
+        now.ms_from(Timestamp(ended_ms)) >= u64::from(self.days_max) * DAY_MS
     }
 }
 
@@ -77,7 +77,7 @@ mod tests {
             let mut call = PhoneCall { number: party.to_owned(), name: "Bob".to_owned(), ..PhoneCall::default() };
             call.dialled = "914255550102".to_owned();
             for _ in 0..2 {
-                assert!(privacy.keep(&mut call, Moment(DAY_MS - 1)));
+                assert!(privacy.keep(&mut call, Timestamp(DAY_MS - 1)));
                 assert_eq!([&call.number, &call.name, &call.dialled], [stored, "", ""], "{party}");
             }
         }
@@ -86,7 +86,7 @@ mod tests {
     #[test]
     fn no_call_is_kept_too_long_or_without_a_list() {
         let is_kept = |list, now| {
-            Privacy { list, accepts_call_backs: true, days_max: 1 }.keep(&mut PhoneCall::default(), Moment(now))
+            Privacy { list, accepts_call_backs: true, days_max: 1 }.keep(&mut PhoneCall::default(), Timestamp(now))
         };
         assert!(is_kept(CallRecords::Full, 0) && !is_kept(CallRecords::Full, DAY_MS) && !is_kept(CallRecords::Off, 0));
     }

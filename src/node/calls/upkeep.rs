@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::call_journal::Journal;
 use tokio::time::sleep;
 use tracing::debug;
@@ -24,13 +24,13 @@ const TIDY_EVERY_MS: u64 = 3_600_000;
 #[derive(Default)]
 struct Upkeep {
     /// Since when no link has had a call, by its id.
-    unseen: BTreeMap<String, Moment>,
+    unseen: BTreeMap<String, Timestamp>,
 }
 
 impl CallFeed {
     pub async fn keep_up(self: &Arc<Self>) -> ! {
         let mut upkeep = Upkeep::default();
-        let mut tidy_at = Moment::default();
+        let mut tidy_at = Timestamp::default();
         loop {
             sleep(CHECK_EVERY).await;
             self.links.forget_ended(self.clock.now());

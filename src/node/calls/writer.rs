@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use lyncpin_cluster::backoff::Backoff;
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::call_journal::{Journal, OpenCall};
 use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::machine::monitored_call::{Check, Draft, Ledger, LegReport, journal_of_call};
@@ -38,7 +38,7 @@ pub(super) enum Update {
     /// A driver reports this entry of a whole call.
     Merge(OpenCall),
     /// No link has this call any more. It is dated at this moment.
-    Abandoned(OpenCall, Moment),
+    Abandoned(OpenCall, Timestamp),
     /// Calls have become too old, or the site keeps less than it did.
     Tidy,
 }

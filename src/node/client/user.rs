@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use lyncpin_proto::csta::{self, Failure, Features, MonitorObject, Outcome, Payload, Service};
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::{deadline, named_server};
 use lyncpin_proto::sip::Message;
 use tokio::time::{Instant, timeout_at};
@@ -23,7 +23,7 @@ use super::{Direction, EventAnswer, RefreshMethod, Violation, classify};
 pub struct RccUser {
     pub(super) state: Arc<UserState>,
     /// Sent with each request of this handle.
-    deadline: Option<Moment>,
+    deadline: Option<Timestamp>,
     /// Sent with each request of this handle.
     server: Option<String>,
 }
@@ -69,7 +69,7 @@ impl RccUser {
     }
 
     /// A handle whose services expire at this time of the node's clock.
-    pub fn with_deadline(self, deadline: Moment) -> Self {
+    pub fn with_deadline(self, deadline: Timestamp) -> Self {
         Self { deadline: Some(deadline), ..self }
     }
 

@@ -2,7 +2,7 @@
 //!
 //! Every node records every call, so that a lost node hides none. A reader of both histories keeps one entry for each id.
 
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::call_journal::result::{CallFailure, CallResult};
 use serde_json::json;
 use tokio::sync::broadcast::error::RecvError;
@@ -29,7 +29,7 @@ pub async fn follow_calls(node: &Node) -> ! {
 }
 
 fn record(node: &Node, CallEvent { stage, call }: &CallEvent) {
-    let ago_ms = node.clock.now().ms_from(Moment(call.last_ms()));
+    let ago_ms = node.clock.now().ms_from(Timestamp(call.last_ms()));
     // A restore publishes the past calls of each journal.
     if ago_ms > LATE_MAX_MS {
         return;
@@ -51,13 +51,13 @@ fn record(node: &Node, CallEvent { stage, call }: &CallEvent) {
 }
 
 fn record_for<'u>(node: &Node, call: &PhoneCall, users: impl IntoIterator<Item = &'u String>, ago_ms: u64) {
-    let directory = &node.rules.load().directory;
+    let user_index = &node.session_config.load().user_index;
     for user in users {
-        let phone = directory.appearances_of(user).find(|phone| phone.line == call.line);
+        let phone = user_index.appearances_of(user).find(|phone| phone.line == call.line);
         let device = phone.as_ref().map(|phone| phone.device.to_owned()).unwrap_or_default();
         // The name of an outside party is stored only with its number.
         let is_colleague =
-            directory.device_of_number(&call.answered_by, phone.and_then(|phone| phone.system)).is_some();
+            user_index.device_of_number(&call.answered_by, phone.and_then(|phone| phone.system)).is_some();
         let colleague = if is_colleague { (node.name_of)(&call.answered_by) } else { String::new() };
         let began_ms = Some(call.started_ms);
         node.history.record_call(Entry { user: user.clone(), began_ms, device, ..entry(call, &colleague) }, ago_ms);

@@ -48,7 +48,7 @@ impl Filter {
             || searched.iter().any(|text| text.to_lowercase().contains(like))
             || self.finds_name(&entry.user_name)
             || self.finds_name(&entry.name)
-            || (self.finds_holder_of(&entry.user)
+            || (self.finds_person_at(&entry.user)
                 && self.people.borrow_mut().person_of(entry).is_some_and(|person| self.finds_person(&person)))
     }
 
@@ -61,7 +61,7 @@ impl Filter {
         self.like.find(&line.to_ascii_lowercase()).is_some()
             || self.finds_name(member(line, &self.user_name_member))
             || self.finds_name(member(line, &self.name_member))
-            || self.finds_holder_of(member(line, &self.user_member))
+            || self.finds_person_at(member(line, &self.user_member))
     }
 
     fn finds_name(&self, name: &str) -> bool {
@@ -73,7 +73,7 @@ impl Filter {
     }
 
     /// Whether a person fits who has had this address at any time.
-    fn finds_holder_of(&self, user: &str) -> bool {
+    fn finds_person_at(&self, user: &str) -> bool {
         let mut users = self.users.borrow_mut();
         users.get(user).copied().unwrap_or_else(|| {
             let is_found = self.people.borrow_mut().tenures(user).iter().any(|person| self.finds_person(person));

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use super::entry::Entry;
 use crate::clock::from_wall_ms;
 
-/// The user list and the register of people, as the history needs them. Times are those of the pair.
+/// The user list and the person registry, as the history needs them. Times are those of the pair.
 pub trait People: Send + Sync {
     /// The name that this address had at a recent time, or empty.
     fn name_at(&self, user: &str, at_ms: u64) -> String;

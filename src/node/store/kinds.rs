@@ -33,14 +33,14 @@ macro_rules! kinds {
 kinds! {
     Session = 1 at "session/",
     Accounts = 10 at "site/accounts/all",
-    EnteredUser = 20 at "site/users/entered/",
+    ManualUser = 20 at "site/users/entered/",
     UserBucket = 21 at "site/users/",
     UserSource = 22 at "site/users/",
     ContactBucket = 23 at "site/users/",
     IdentityConflict = 24 at "site/users/waiting/",
     HeldRows = 25 at "site/users/held/",
     Answered = 26 at "site/users/answered/",
-    PersonalPhone = 30 at "site/phones/",
+    UserProfile = 30 at "site/phones/",
     AddressRecord = 31 at "site/people/",
     PresencePerson = 40 at "site/presence/people/",
     PresenceSeat = 41 at "site/presence/node",
@@ -83,7 +83,7 @@ kinds! {
 }
 
 /// Further records of [`RecordType::ContactBucket`], with the contacts that administrators have entered.
-pub const ENTERED_CONTACTS: &str = "site/contacts/";
+pub const MANUAL_CONTACTS: &str = "site/contacts/";
 
 /// The second record of [`RecordType::SiteTokens`], for the scope `read`.
 pub const READ_TOKENS_KEY: &str = "site/tokens/read";

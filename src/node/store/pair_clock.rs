@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use lyncpin_cluster::mutant::{Mutant, mutant};
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::pair_time::{self, AGREE_MS, Clocks, ClockSync};
 use lyncpin_proto::machine::session::Session;
 use parking_lot::Mutex;
@@ -91,7 +91,7 @@ impl PairClock {
     /// Call it when the answer arrives.
     pub fn compare(&self, reading: Reading, requested_at: Instant) -> Compared {
         let age_ms = (requested_at.elapsed() / 2).as_millis() as u64;
-        let ahead = |ms: u64| self.ahead(Moment(ms).after_ms(age_ms));
+        let ahead = |ms: u64| self.ahead(Timestamp(ms).after_ms(age_ms));
         Compared(Clocks {
             wall_ms: ahead(reading.wall_ms),
             pair_ms: ahead(reading.pair_ms),
@@ -99,12 +99,12 @@ impl PairClock {
         })
     }
 
-    fn ahead(&self, time: Moment) -> i64 {
+    fn ahead(&self, time: Timestamp) -> i64 {
         time.0.cast_signed().saturating_sub(self.clock.unadjusted().0.cast_signed())
     }
 
     fn own(&self, state: &State) -> Clocks {
-        let wall_ms = self.ahead(Moment((self.wall_ms)()));
+        let wall_ms = self.ahead(Timestamp((self.wall_ms)()));
         Clocks { wall_ms, pair_ms: self.clock.adjustment_ms(), sync: state.sync }
     }
 
@@ -187,11 +187,11 @@ impl PairClock {
 }
 
 /// The time of the last sign-in or refresh of a session.
-fn last_written(records: &Records) -> Option<Moment> {
+fn last_written(records: &Records) -> Option<Timestamp> {
     let stored = records.store().scan("session/");
     let sessions = stored.iter().filter_map(|record| part_of::<Session, Session>(record).ok());
     let written = |Session { began, dialog, .. }: Session| match dialog.session_expires_s {
-        Some(interval_s) => began.max(Moment(dialog.expires_at.0.saturating_sub(u64::from(interval_s) * 1_000))),
+        Some(interval_s) => began.max(Timestamp(dialog.expires_at.0.saturating_sub(u64::from(interval_s) * 1_000))),
         None => began,
     };
     sessions.map(written).max()
@@ -212,7 +212,7 @@ mod tests {
         let error = Arc::new(AtomicI64::new(ahead_ms));
         let shown = error.clone();
         let wall_ms = move || right.now().0.saturating_add_signed(shown.load(Ordering::Relaxed));
-        (PairClock::new(Clock::starting_at(Moment(wall_ms())), wall_ms), error)
+        (PairClock::new(Clock::starting_at(Timestamp(wall_ms())), wall_ms), error)
     }
 
     fn read(own: &PairClock, other: &PairClock) -> [Compared; 1] {
@@ -222,7 +222,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_wrong_time_is_passed_on_reported_and_slowly_corrected() {
         let records = Records::join(Arc::new(MemoryStore::new()), "node1").await.unwrap();
-        let right = Clock::starting_at(Moment(1_700_000_000_000));
+        let right = Clock::starting_at(Timestamp(1_700_000_000_000));
         let ((first, error), (second, _)) = (machine(right, 10_000), machine(right, 0));
         assert_eq!(first.join(&[], &records), 0);
         assert_eq!(second.join(&read(&second, &first), &records), 10_000);

@@ -10,7 +10,7 @@ use serde_json::{Serializer, Value};
 
 use super::{Record, RecordBody, Records, Unknown, part_of};
 
-/// Writes JSON in which every [`Moment`](lyncpin_proto::id::Moment) is later by these milliseconds.
+/// Writes JSON in which every [`Timestamp`](lyncpin_proto::id::Timestamp) is later by these milliseconds.
 struct Later(i64);
 
 impl Formatter for Later {
@@ -50,14 +50,14 @@ pub(crate) fn edit_json(
 
 #[cfg(test)]
 mod tests {
-    use lyncpin_proto::id::Moment;
+    use lyncpin_proto::id::Timestamp;
 
     use super::*;
 
     #[test]
     fn only_known_times_move() {
-        let value = (Moment(50), 50_u64, vec![Some(Moment(70)), Some(Moment(0)), None]);
+        let value = (Timestamp(50), 50_u64, vec![Some(Timestamp(70)), Some(Timestamp(0)), None]);
         assert_eq!(serde_json::to_string(&value).unwrap(), "[50,50,[70,0,null]]");
-        assert_eq!(later(&value, -20), Some((Moment(30), 50, vec![Some(Moment(50)), Some(Moment(0)), None])));
+        assert_eq!(later(&value, -20), Some((Timestamp(30), 50, vec![Some(Timestamp(50)), Some(Timestamp(0)), None])));
     }
 }

@@ -5,7 +5,7 @@
 use std::sync::Arc;
 
 use lyncpin_cti::SettingChange;
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::kinds::RecordType;
@@ -22,7 +22,7 @@ pub(crate) struct OpenChange {
     /// `None`: the default phone system.
     pub system: Option<String>,
     pub change: SettingChange,
-    pub at: Moment,
+    pub at: Timestamp,
     /// The link at whose server the person has made it.
     pub origin: String,
     /// The links whose servers may not have it on their disks. At first, the origin is one of them.
@@ -39,7 +39,7 @@ impl OpenChange {
     }
 
     /// Replaces an earlier change of the same setting. A stored time after `now` is from a clock that was set back.
-    pub async fn store(&self, records: &Records, now: Moment) -> Result<(), EditError<!>> {
+    pub async fn store(&self, records: &Records, now: Timestamp) -> Result<(), EditError<!>> {
         let is_later = |stored: &Self| self.at < stored.at && stored.at <= now;
         let replace =
             |stored: Option<&Self>| Ok(if stored.is_some_and(is_later) { Edit::Keep } else { Edit::Put(self.clone()) });
@@ -83,7 +83,7 @@ mod tests {
         OpenChange {
             system: None,
             change: SettingChange { extension: "5101".to_owned(), service },
-            at: Moment(at),
+            at: Timestamp(at),
             origin: "spare".to_owned(),
             lacking: vec!["primary".to_owned(), "spare".to_owned()],
         }
@@ -97,17 +97,17 @@ mod tests {
     async fn a_change_that_is_stored_late_replaces_no_later_one() {
         let records = records().await;
         for change in [do_not_disturb(true, 10), do_not_disturb(false, 30), do_not_disturb(true, 20)] {
-            change.store(&records, Moment(40)).await.unwrap();
+            change.store(&records, Timestamp(40)).await.unwrap();
         }
         assert_eq!(all(&records), [do_not_disturb(false, 30)]);
-        do_not_disturb(true, 5).store(&records, Moment(6)).await.unwrap();
+        do_not_disturb(true, 5).store(&records, Timestamp(6)).await.unwrap();
         assert_eq!(all(&records), [do_not_disturb(true, 5)], "the clock was set back");
     }
 
     #[tokio::test]
     async fn a_record_ends_with_its_last_server() {
         let (records, change) = (records().await, do_not_disturb(true, 10));
-        change.store(&records, Moment(10)).await.unwrap();
+        change.store(&records, Timestamp(10)).await.unwrap();
         let keys = [change.key()];
         tick_off(&records, &keys, |_, link| link == "spare").await.unwrap();
         assert_eq!(all(&records), [OpenChange { lacking: vec!["primary".to_owned()], ..change }]);

@@ -17,7 +17,7 @@ use futures_util::future::select_all;
 use lyncpin_node::clock::Clock;
 use lyncpin_node::transport::{Connector, Stream};
 use lyncpin_proto::config::PresencePool;
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, MissedTickBehavior, interval, sleep};
 use tracing::{error, info, warn};
@@ -175,7 +175,7 @@ impl<'a> Link<'a> {
         }
     }
 
-    fn time_until(&self, at: Moment) -> Duration {
+    fn time_until(&self, at: Timestamp) -> Duration {
         Duration::from_millis(at.ms_from(self.clock.now()))
     }
 

@@ -13,7 +13,7 @@ use lyncpin_node::clock::Clock;
 use lyncpin_node::store::{Claims, MemoryStore, RecordBody, Records};
 use lyncpin_proto::config::{Presence, PresencePool};
 use lyncpin_proto::machine::centre::CentreStatus;
-use lyncpin_proto::machine::directory::{Appearance, Directory};
+use lyncpin_proto::machine::directory::{Appearance, UserIndex};
 use lyncpin_proto::machine::session::Session;
 use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc::{Receiver, Sender};
@@ -207,7 +207,7 @@ impl Site {
         self.centre.boards.borrow_mut().push(Arc::clone(&board));
         let line = |n: u32| format!("tel:+1425555010{n};ext=510{n}");
         let users = [Appearance::new(ALICE, line(1), "5101"), Appearance::new(BOB, line(2), "5102")];
-        let user_list = Arc::new(Directory::new(users).unwrap());
+        let user_list = Arc::new(UserIndex::new(users).unwrap());
         let lync = self.lync.clone();
         let centre = self.centre.clone();
         let leaving = is_leaving.clone();
@@ -224,7 +224,7 @@ impl Site {
             rules: Arc::new(RulesFile::open(&Presence::default(), None)),
             board,
             centres: has_centre.then_some(None).into_iter().collect(),
-            directory: Box::new(move || user_list.clone()),
+            user_index: Box::new(move || user_list.clone()),
             send_to_centre: Box::new(move |_, request| centre.requested(request)),
             connect: Box::new(move |pool, requests, events| Box::pin(lync.clone().connect(pool, requests, events))),
             may_act: Box::new(|| true),

@@ -37,12 +37,13 @@ pub struct ApiToken {
     pub scope: TokenScope,
     pub created_ms: u64,
     /// `None`: it is a token of the site.
-    pub holder: Option<TokenHolder>,
+    #[serde(rename = "holder")]
+    pub owner: Option<TokenOwner>,
 }
 
 /// The sign-in with which a person has created a token. Whatever ends the account's sign-ins ends the token too.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct TokenHolder {
+pub struct TokenOwner {
     pub account: PhoneAccount,
     /// When that sign-in began. Without it, the time of the token counts.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -54,7 +55,7 @@ pub struct TokenHolder {
     pub is_suspended: bool,
 }
 
-impl From<PhoneSignIn> for TokenHolder {
+impl From<PhoneSignIn> for TokenOwner {
     fn from(PhoneSignIn { account, began_ms, password_set_ms, .. }: PhoneSignIn) -> Self {
         Self { account, signed_in_ms: Some(began_ms), password_set_ms, is_suspended: false }
     }
@@ -63,7 +64,7 @@ impl From<PhoneSignIn> for TokenHolder {
 impl ApiToken {
     /// The objectGUID, if a domain account holds it.
     pub fn domain(&self) -> Option<&str> {
-        self.holder.as_ref()?.account.domain()
+        self.owner.as_ref()?.account.domain()
     }
 
     /// Its name among the removed rights, which a restore does not bring back.
@@ -105,7 +106,7 @@ impl Tokens {
         if self.all.iter().any(|other| other.name == token.name) {
             return Err(TokenRefusal::NameTaken);
         }
-        if self.all.len() >= if token.holder.is_some() { OF_PERSON_MAX } else { OF_SITE_MAX } {
+        if self.all.len() >= if token.owner.is_some() { OF_PERSON_MAX } else { OF_SITE_MAX } {
             return Err(TokenRefusal::Limit);
         }
         self.all.push(token.clone());

@@ -80,7 +80,7 @@ impl Appearance {
         }
     }
 
-    /// All faults of the entry itself. [`super::directory::Directory::new`] finds duplicates.
+    /// All faults of the entry itself. [`super::directory::UserIndex::new`] finds duplicates.
     pub fn faults(&self) -> impl Iterator<Item = Fault> + use<> {
         let partition = self.partition.as_deref().unwrap_or_default();
         let system = self.system.as_deref().unwrap_or_default();

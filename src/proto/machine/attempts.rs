@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::id::Moment;
+use crate::id::Timestamp;
 
 /// A failure counts for this long.
 const RECENT_MS: u64 = 300_000;
@@ -35,8 +35,8 @@ struct Failures {
     /// The value of `successes` while they were counted.
     round: u64,
     count: usize,
-    counted_at: Moment,
-    tried_at: Moment,
+    counted_at: Timestamp,
+    tried_at: Timestamp,
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -46,7 +46,7 @@ pub struct AllFailed {
 }
 
 impl Failures {
-    fn recent(&self, round: u64, now: Moment) -> usize {
+    fn recent(&self, round: u64, now: Timestamp) -> usize {
         if self.round == round && now.ms_from(self.counted_at) < RECENT_MS { self.count } else { 0 }
     }
 }
@@ -57,7 +57,7 @@ impl Attempts {
         self.failed.remove(person);
     }
 
-    pub fn failed(&mut self, person: &str, cause: &str, repeats: Repeats, now: Moment) {
+    pub fn failed(&mut self, person: &str, cause: &str, repeats: Repeats, now: Timestamp) {
         let mut count = 1;
         if let Some(earlier) = self.failed.get_mut(person) {
             earlier.tried_at = now;
@@ -76,7 +76,7 @@ impl Attempts {
         cause.clone_into(&mut self.last_cause);
     }
 
-    pub fn all_failed(&self, now: Moment) -> Option<AllFailed> {
+    pub fn all_failed(&self, now: Timestamp) -> Option<AllFailed> {
         let people_with = |count: usize| {
             self.failed.values().filter(|failures| failures.recent(self.successes, now) >= count).count()
         };
@@ -93,7 +93,7 @@ mod tests {
     /// A letter is a person: `a` fails, `A` succeeds. A dot is a minute. Returns the people of the alarm at the end.
     fn alarm(script: &str, repeats: Repeats) -> Option<usize> {
         let mut attempts = Attempts::default();
-        let mut now = Moment(0);
+        let mut now = Timestamp(0);
         for step in script.chars() {
             let person = step.to_ascii_lowercase().to_string();
             match step {

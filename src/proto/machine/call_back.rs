@@ -268,10 +268,10 @@ mod tests {
         call_back.owed_by.push(Owner::Person(bert.clone()));
         assert!(!call_back.pass_on());
 
-        for (removed, heir) in [(&bert, Owner::Person(anna.clone())), (&anna, Owner::FrontDesk)] {
+        for (removed, successor) in [(&bert, Owner::Person(anna.clone())), (&anna, Owner::FrontDesk)] {
             call_back.remove_people(|person| person == removed);
             assert!(call_back.pass_on() && !format!("{call_back:?}").contains("bert"));
-            assert_eq!(call_back.owed_by, [heir]);
+            assert_eq!(call_back.owed_by, [successor]);
         }
         assert!(call_back.message.is_some_and(|message| message.is_returned && message.is_text_undelivered()));
 

@@ -6,24 +6,24 @@
 
 use std::borrow::Cow;
 
-use crate::id::Moment;
+use crate::id::Timestamp;
 use crate::sip::Message;
 
 const HEADER: &str = "Lyncpin-Deadline";
 
-pub fn set(request: &mut Message, deadline: Moment) {
+pub fn set(request: &mut Message, deadline: Timestamp) {
     request.headers.set(HEADER, deadline.0.to_string());
 }
 
 /// `None`: the request has no deadline, or an unreadable one.
-pub(crate) fn of(request: &Message, now: Moment) -> Option<Moment> {
+pub(crate) fn of(request: &Message, now: Timestamp) -> Option<Timestamp> {
     let value = request.headers.get(HEADER)?;
     let ms = value.parse().ok()?;
-    Some(if value.starts_with('+') { now.after_ms(ms) } else { Moment(ms) })
+    Some(if value.starts_with('+') { now.after_ms(ms) } else { Timestamp(ms) })
 }
 
 /// The text of a message as another node must receive it.
-pub fn for_other_node(text: &[u8], now: Moment) -> Cow<'_, [u8]> {
+pub fn for_other_node(text: &[u8], now: Timestamp) -> Cow<'_, [u8]> {
     let rewritten = || {
         memchr::memmem::find(text, HEADER.as_bytes())?;
         let mut request = Message::parse(&bytes::Bytes::copy_from_slice(text)).ok()?;
@@ -35,7 +35,7 @@ pub fn for_other_node(text: &[u8], now: Moment) -> Cow<'_, [u8]> {
 }
 
 /// Converts the deadline of a message from another node to this node's clock.
-pub fn from_other_node(request: &mut Message, now: Moment) {
+pub fn from_other_node(request: &mut Message, now: Timestamp) {
     if let Some(deadline) = of(request, now) {
         set(request, deadline);
     }
@@ -55,11 +55,11 @@ mod tests {
     fn the_time_left_is_the_same_on_a_node_with_another_clock() {
         for (sent_at, left_ms) in [(96_000, 4_000), (100_000, 0), (170_000, 0)] {
             let mut request = info();
-            set(&mut request, Moment(100_000));
+            set(&mut request, Timestamp(100_000));
             let text = request.to_bytes();
-            let mut relayed = Message::parse(&for_other_node(&text, Moment(sent_at)).to_vec().into()).unwrap();
-            from_other_node(&mut relayed, Moment(900_000));
-            assert_eq!(of(&relayed, Moment(950_000)), Some(Moment(900_000 + left_ms)));
+            let mut relayed = Message::parse(&for_other_node(&text, Timestamp(sent_at)).to_vec().into()).unwrap();
+            from_other_node(&mut relayed, Timestamp(900_000));
+            assert_eq!(of(&relayed, Timestamp(950_000)), Some(Timestamp(900_000 + left_ms)));
         }
     }
 
@@ -69,7 +69,7 @@ mod tests {
             let mut request = info();
             value.into_iter().for_each(|value| request.headers.push(HEADER, value));
             let text = request.to_bytes();
-            assert_eq!((of(&request, Moment(1)), &*for_other_node(&text, Moment(1))), (None, &*text), "{value:?}");
+            assert_eq!((of(&request, Timestamp(1)), &*for_other_node(&text, Timestamp(1))), (None, &*text), "{value:?}");
         }
     }
 }

@@ -4,10 +4,10 @@
 use serde::{Deserialize, Serialize};
 
 use super::effect::NextHop;
-use super::rules::Rules;
+use super::rules::SessionConfig;
 use super::session_timer::{Agreed, RequestedTimer, Refresher};
 use super::transaction::{OpenRequest, RemoteCSeq};
-use crate::id::Moment;
+use crate::id::Timestamp;
 pub use crate::sip::dialog::ROUTES_MAX;
 use crate::sip::dialog::{self, DialogId, Request};
 use crate::sip::{Malformed, Message, transaction};
@@ -43,7 +43,7 @@ pub struct Dialog {
     /// Whether the client supports session timers (RFC 4028).
     pub timer_supported: bool,
     /// The session ends at this time unless it is refreshed. The grace period is included.
-    pub expires_at: Moment,
+    pub expires_at: Timestamp,
     pub user_agent: String,
     /// Branch of the last INVITE. It distinguishes a retransmission from a new or a merged INVITE with the same
     /// number.
@@ -59,7 +59,7 @@ pub struct Dialog {
 /// The next refresh, if the gateway refreshes the session.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Refresh {
-    pub at: Moment,
+    pub at: Timestamp,
     /// CSeq of the UPDATE that has no answer yet.
     #[serde(rename = "asked", default, skip_serializing_if = "Option::is_none")]
     pub open_cseq: Option<u32>,
@@ -80,7 +80,7 @@ pub enum NotADialog {
 
 impl Dialog {
     /// Begins the dialog an INVITE asks for (RFC 3261 §12.1.1).
-    pub(crate) fn begin(invite: &Message, local_tag: &str, rules: &Rules, now: Moment) -> Result<Self, NotADialog> {
+    pub(crate) fn begin(invite: &Message, local_tag: &str, config: &SessionConfig, now: Timestamp) -> Result<Self, NotADialog> {
         let from = invite.headers.from()?;
         let target = dialog::remote_target(invite)?.ok_or(NotADialog::NoContact)?;
         let remote_tag = from.tag().ok_or(NotADialog::NoFromTag)?.to_owned();
@@ -105,7 +105,7 @@ impl Dialog {
             began_cseq: cseq.number,
             refresh: None,
         };
-        dialog.agree_expiry(invite, rules, now);
+        dialog.agree_expiry(invite, config, now);
         Ok(dialog)
     }
 
@@ -127,15 +127,15 @@ impl Dialog {
 
     /// Updates route set, target and expiry from a target refresh (UPDATE, re-INVITE). If the request has
     /// Record-Route, the route set is replaced: this is how Lync repairs it.
-    pub(crate) fn refresh(&mut self, request: &Message, rules: &Rules, now: Moment) -> Result<(), NotADialog> {
+    pub(crate) fn refresh(&mut self, request: &Message, config: &SessionConfig, now: Timestamp) -> Result<(), NotADialog> {
         self.reroute(request)?;
-        self.agree_expiry(request, rules, now);
+        self.agree_expiry(request, config, now);
         Ok(())
     }
 
     /// Updates route set, target and expiry from the 2xx to our UPDATE. We are the caller in that transaction, so the
     /// order of the routes (RFC 3261 §12.1.2) and the roles of the session timer (RFC 4028 §7.2) are reversed.
-    pub(crate) fn refreshed_by(&mut self, response: &Message, rules: &Rules, now: Moment) -> Result<(), NotADialog> {
+    pub(crate) fn refreshed_by(&mut self, response: &Message, config: &SessionConfig, now: Timestamp) -> Result<(), NotADialog> {
         self.reroute(response)?;
         let mut agreed = self.agreed();
         if let Ok(Some((seconds, refresher))) = response.headers.session_expires() {
@@ -144,9 +144,9 @@ impl Dialog {
                 Some(Refresher::Uas) => Refresher::Uac,
                 None => agreed.map_or(Refresher::Uac, |agreed| agreed.refresher),
             };
-            agreed = Some(Agreed { interval_s: seconds.max(rules.min_se_s), refresher });
+            agreed = Some(Agreed { interval_s: seconds.max(config.min_se_s), refresher });
         }
-        self.expire_as(agreed, rules, now);
+        self.expire_as(agreed, config, now);
         Ok(())
     }
 
@@ -167,23 +167,23 @@ impl Dialog {
         self.session_expires_s.map(|interval_s| Agreed { interval_s, refresher })
     }
 
-    fn agree_expiry(&mut self, request: &Message, rules: &Rules, now: Moment) {
+    fn agree_expiry(&mut self, request: &Message, config: &SessionConfig, now: Timestamp) {
         let requested_timer = RequestedTimer::by(request);
         self.timer_supported = requested_timer.is_supported;
-        self.expire_as(requested_timer.agree(self.agreed(), rules), rules, now);
+        self.expire_as(requested_timer.agree(self.agreed(), config), config, now);
     }
 
     /// Restarts the expiry with the agreed interval.
-    pub(crate) fn expire_as(&mut self, agreed: Option<Agreed>, rules: &Rules, now: Moment) {
+    pub(crate) fn expire_as(&mut self, agreed: Option<Agreed>, config: &SessionConfig, now: Timestamp) {
         self.session_expires_s = agreed.map(|agreed| agreed.interval_s);
         let is_ours = |agreed: &Agreed| agreed.refresher == Refresher::Uas;
         // RFC 4028 §10: when half of the interval has passed.
         let refresh_at = |agreed: Agreed| now.after_ms(u64::from(agreed.interval_s) * 500);
         self.refresh = agreed.filter(is_ours).map(|agreed| Refresh { at: refresh_at(agreed), open_cseq: None });
-        let grace_s = rules.switches(&self.user_agent).grace_s.unwrap_or(rules.session_grace_s);
+        let grace_s = config.switches(&self.user_agent).grace_s.unwrap_or(config.session_grace_s);
         let lifetime_s = match self.session_expires_s {
-            Some(seconds) => u64::from(seconds.min(rules.idle_expires_s)) + u64::from(grace_s),
-            None => u64::from(rules.idle_expires_s),
+            Some(seconds) => u64::from(seconds.min(config.idle_expires_s)) + u64::from(grace_s),
+            None => u64::from(config.idle_expires_s),
         };
         self.expires_at = now.after_ms(lifetime_s * 1000);
     }
@@ -193,12 +193,12 @@ impl Dialog {
         &self,
         open: &OpenRequest,
         record_routes: &[String],
-        rules: &Rules,
+        config: &SessionConfig,
         body: Option<&str>,
     ) -> Message {
         let mut message = open.response_along(record_routes, 200, "OK", Some(&self.local_tag));
-        message.headers.push("Server", &rules.product);
-        message.headers.push("Contact", &rules.contact);
+        message.headers.push("Server", &config.product);
+        message.headers.push("Contact", &config.contact);
         message.headers.push("Allow", ALLOW);
         message.headers.push("Supported", SUPPORTED);
         if let Some(Agreed { interval_s, refresher }) = self.agreed() {
@@ -218,11 +218,11 @@ impl Dialog {
         open: &OpenRequest,
         status: u16,
         reason: &str,
-        rules: &Rules,
+        config: &SessionConfig,
         body: Option<&str>,
     ) -> Message {
         let mut message = open.response(status, reason, Some(&self.local_tag));
-        message.headers.push("Server", &rules.product);
+        message.headers.push("Server", &config.product);
         with_csta(&mut message, body);
         message
     }
@@ -232,7 +232,7 @@ impl Dialog {
     pub(crate) fn request(
         &mut self,
         method: &str,
-        rules: &Rules,
+        config: &SessionConfig,
         body: Option<&str>,
         routed: bool,
     ) -> (Message, NextHop) {
@@ -248,21 +248,21 @@ impl Dialog {
         };
         let mut message = request.build();
         let id = format!("{}-{}", self.local_tag, self.local_cseq);
-        message.headers.insert_first("Via", transaction::via(rules.via_transport, &rules.sent_by, &id));
-        message.headers.push("User-Agent", &rules.product);
+        message.headers.insert_first("Via", transaction::via(config.via_transport, &config.sent_by, &id));
+        message.headers.push("User-Agent", &config.product);
         message.headers.push("Supported", SUPPORTED);
         if method == "UPDATE" {
-            message.headers.push("Contact", &rules.contact);
+            message.headers.push("Contact", &config.contact);
             message.headers.push("Allow", ALLOW);
             if let Some(seconds) = self.session_expires_s {
                 // The current refresher, named as in this request (RFC 4028 §7.4).
                 let refresher = if self.refresh.is_some() { Refresher::Uac } else { Refresher::Uas };
                 message.headers.push("Session-Expires", format!("{seconds};refresher={}", refresher.name()));
-                message.headers.push("Min-SE", rules.min_se_s.to_string());
+                message.headers.push("Min-SE", config.min_se_s.to_string());
             }
         }
         with_csta(&mut message, body);
-        let hop = self.next_hop(routed, rules.via_transport == "TLS");
+        let hop = self.next_hop(routed, config.via_transport == "TLS");
         (message, hop)
     }
 

@@ -3,7 +3,7 @@
 use super::appearance::Appearance;
 use super::input::FlowId;
 use crate::csta::{Failure, Service};
-use crate::id::Moment;
+use crate::id::Timestamp;
 use crate::machine::service_request::RequestId;
 use crate::sip::Message;
 
@@ -17,7 +17,7 @@ pub enum Effect {
     /// [`super::input::Input::Undeliverable`] follows.
     Send { message: Message, next_hop: NextHop },
     /// Request a service from the PBX. [`super::input::Input::Completed`] follows by `deadline`.
-    Invoke { request_id: RequestId, service: Service, deadline: Moment },
+    Invoke { request_id: RequestId, service: Service, deadline: Timestamp },
     /// This session has recovered; the link may admit the next one.
     Recovered,
     /// The number of calls went to or from zero.

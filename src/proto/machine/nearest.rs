@@ -3,7 +3,7 @@
 use strsim::osa_distance;
 
 use super::appearance::{AppearanceRef, address_of_record};
-use super::directory::Directory;
+use super::directory::UserIndex;
 use super::tel::Tel;
 
 /// Letters or digits that may differ. Two that have changed places count as one.
@@ -22,7 +22,7 @@ enum Nearness {
 
 /// The row of the nearest entry: one of the same user, else one with the same or a similar line or address. `None`:
 /// nothing is similar. Reads every entry, so call it on a thread that serves no session.
-pub fn nearest(user_list: &Directory, user: &str, line: &str) -> Option<usize> {
+pub fn nearest(user_list: &UserIndex, user: &str, line: &str) -> Option<usize> {
     let query = Query::new(user, line);
     let near = user_list.iter().enumerate().filter_map(|(row, entry)| Some((query.nearness(&entry)?, row)));
     near.min().map(|(_, row)| row)
@@ -92,7 +92,7 @@ mod tests {
         ];
         let entry =
             |(user, line, device): (&str, &str, &str)| Appearance::new(format!("sip:{user}@contoso.com"), line, device);
-        let user_list = Directory::new(entries.map(entry)).unwrap();
+        let user_list = UserIndex::new(entries.map(entry)).unwrap();
         let near = |user: &str, line: &str| nearest(&user_list, user, line).map(|row| entries[row].0);
         for (user, line, expected) in [
             ("sip:Anna@contoso.com", "tel:+49 89 1234 5102", Some("anna")),

@@ -2,7 +2,7 @@
 
 use super::device::plain;
 use super::dial_plan::{By, DialPlan, Origin, Writer, region_of};
-use super::directory::Directory;
+use super::directory::UserIndex;
 use super::party::{Party, UNCERTAIN, split_external_host, uncertain};
 pub use super::tel::NumberError;
 use super::tel::Tel;
@@ -15,7 +15,7 @@ const VERBATIM: &str = "verbatim.invalid";
 /// Translates between the numbers of one phone system and those of its Lync users.
 #[derive(Clone, Copy, Debug)]
 pub struct Numbers<'r> {
-    pub directory: &'r Directory,
+    pub user_index: &'r UserIndex,
     pub plan: &'r DialPlan,
     /// The `phone-context` of numbers that cannot be made global.
     pub phone_context: &'r str,
@@ -154,7 +154,7 @@ impl Numbers<'_> {
         if scope.starts_with('+') && !self.plan.is_foreign_prefix(scope) {
             return false;
         }
-        for entry in self.directory.iter() {
+        for entry in self.user_index.iter() {
             let mut contexts = entry.line.split(';').filter_map(|parameter| parameter.strip_prefix("phone-context="));
             let is_user_domain = host(entry.sip).is_some_and(|domain| domain.eq_ignore_ascii_case(scope));
             if is_user_domain || contexts.any(|context| context.eq_ignore_ascii_case(scope)) {
@@ -168,7 +168,7 @@ impl Numbers<'_> {
     fn routes(&self, text: &str, mut writer: Writer) -> Result<Vec<Route>, NumberError> {
         let tel = match Tel::parse(text) {
             Err(NumberError::NotANumber) => {
-                let appearance = self.directory.appearance(text, None).map_err(|_| NumberError::NotANumber)?;
+                let appearance = self.user_index.appearance(text, None).map_err(|_| NumberError::NotANumber)?;
                 if appearance.system.as_deref() == self.system
                     && let Ok(tel) = Tel::parse(&appearance.device)
                 {
@@ -235,7 +235,7 @@ impl Numbers<'_> {
 
     /// Whether a host, in lower case, is a user's SIP domain or below one, as those of Lync and of tie lines are.
     fn is_under_user_domain(&self, name: &str) -> bool {
-        for entry in self.directory.iter() {
+        for entry in self.user_index.iter() {
             if let Some(domain) = host(entry.sip)
                 && let Some(subdomain) = name.strip_suffix(domain.to_ascii_lowercase().as_str())
                 && (subdomain.is_empty() || subdomain.ends_with('.'))
@@ -247,12 +247,12 @@ impl Numbers<'_> {
     }
 
     fn is_listed(&self, device: &str) -> bool {
-        self.directory.line_of_device(device, self.system).is_some()
+        self.user_index.line_of_device(device, self.system).is_some()
     }
 
     /// The device of a colleague. A local number is also looked up as translated by Lync's address book.
     pub fn station(&self, tel: &Tel) -> Option<String> {
-        let station = |tel: &Tel| self.directory.device_of(tel, self.system).and_then(dialable);
+        let station = |tel: &Tel| self.user_index.device_of(tel, self.system).and_then(dialable);
         station(tel).or_else(|| station(&Tel::parse(&self.plan.global(tel)?.number).ok()?))
     }
 
@@ -296,7 +296,7 @@ impl Numbers<'_> {
 
     /// `translate` gets a number that is no known device.
     fn shown_by(&self, device: &str, translate: impl FnOnce(Tel) -> String) -> String {
-        if let Some(line) = self.directory.line_of_device(device, self.system).and_then(|line| Tel::parse(line).ok()) {
+        if let Some(line) = self.user_index.line_of_device(device, self.system).and_then(|line| Tel::parse(line).ok()) {
             return line.shown();
         }
         Tel::of_device(device).map_or_else(|_| plain(device).to_owned(), translate)
@@ -333,8 +333,8 @@ mod tests {
     use super::super::directory::Appearance;
     use super::*;
 
-    fn user_list() -> Directory {
-        Directory::new([
+    fn user_list() -> UserIndex {
+        UserIndex::new([
             Appearance::new("sip:alice@contoso.com", "tel:+14255550101;ext=5101", "5101"),
             Appearance::new("sip:bob@contoso.com", "tel:+14255550102", "5102"),
             Appearance::new("sip:carol@contoso.com", "tel:73124;phone-context=dialstring", "SEP001122334455"),
@@ -344,8 +344,8 @@ mod tests {
         .expect("good entries")
     }
 
-    fn numbers<'r>(user_list: &'r Directory, plan: &'r DialPlan) -> Numbers<'r> {
-        Numbers { directory: user_list, plan, phone_context: "contoso.com", link: "cm1", system: None }
+    fn numbers<'r>(user_list: &'r UserIndex, plan: &'r DialPlan) -> Numbers<'r> {
+        Numbers { user_index: user_list, plan, phone_context: "contoso.com", link: "cm1", system: None }
     }
 
     #[test]
@@ -370,7 +370,7 @@ mod tests {
     #[test]
     fn a_colleague_at_another_phone_system_is_called_and_shown_by_number() {
         let at_plant = |entry: Appearance| Appearance { system: Some("plant".to_owned()), ..entry };
-        let user_list = Directory::new([
+        let user_list = UserIndex::new([
             Appearance::new("sip:alice@contoso.com", "tel:+14255550101;ext=5101", "5101"),
             at_plant(Appearance::new("sip:paul@contoso.com", "tel:+15035550101;ext=5101", "5101")),
             at_plant(Appearance::new("sip:pia@contoso.com", "tel:+15035550102;ext=5102", "5102")),
@@ -465,7 +465,7 @@ mod tests {
     fn a_colleague_whose_device_is_chosen_by_name_is_shown_by_line() {
         let frank = Appearance::new("sip:frank@contoso.com", "tel:+14255550106", "5106;device=SEP0006");
         let grace = Appearance::new("sip:grace@contoso.com", "tel:+14255550107", "5106;device=SEP0007");
-        let (user_list, plan) = (Directory::new([frank, grace]).expect("good entries"), DialPlan::default());
+        let (user_list, plan) = (UserIndex::new([frank, grace]).expect("good entries"), DialPlan::default());
         let show = |text: &str| numbers(&user_list, &plan).shown(text);
         assert_eq!(show("5106"), "tel:+14255550106", "the first of two that share the number");
         assert_eq!(show("5106;device=SEP0006"), "tel:+14255550106");

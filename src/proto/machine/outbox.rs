@@ -19,7 +19,7 @@ use lyncpin_cluster::mutant::{Mutant, mutant};
 use serde::{Deserialize, Serialize};
 
 use crate::csta::EventBody;
-use crate::id::Moment;
+use crate::id::Timestamp;
 
 /// Most events waiting in one session. If one more follows, all events of calls are dropped. When the client can be
 /// reached again, it gets the events that lead from its view to the present calls, which are never more than a few.
@@ -62,7 +62,7 @@ pub struct InFlight {
     pub cseq: u32,
     pub outgoing: Outgoing,
     /// When to continue without an answer.
-    pub wait_until: Moment,
+    pub wait_until: Timestamp,
 }
 
 /// Whether the next request may be sent, or else what it waits for. The diagram above has the transitions.
@@ -72,7 +72,7 @@ pub enum Lane {
     Idle,
     InFlight(InFlight),
     Resting {
-        until: Moment,
+        until: Timestamp,
         outgoing: Outgoing,
     },
     Held,
@@ -225,7 +225,7 @@ impl Outbox {
     }
 
     /// Drops unanswered events that count as delivered by now. True if there were any.
-    pub(crate) fn forget_arrived(&mut self, now: Moment) -> bool {
+    pub(crate) fn forget_arrived(&mut self, now: Timestamp) -> bool {
         let before = self.unanswered.len();
         if !self.is_flow_lost {
             self.unanswered.retain(|sent| now < sent.wait_until.after_ms(ARRIVED_AFTER_MS));
@@ -278,7 +278,7 @@ impl Outbox {
         unsent.any(|later| is_same_feature(&sent.outgoing, later))
     }
 
-    pub(crate) fn deadline(&self) -> Option<Moment> {
+    pub(crate) fn deadline(&self) -> Option<Timestamp> {
         match &self.lane {
             Lane::Idle | Lane::Held => None,
             Lane::InFlight(flight) => Some(flight.wait_until),

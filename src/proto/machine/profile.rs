@@ -77,7 +77,7 @@ pub struct Switches {
     pub service_initiated: bool,
     /// Report calls that exist at MonitorStart.
     pub catch_up_events: bool,
-    /// How long after its expiry a session is kept; `None`: [`super::rules::Rules::session_grace_s`].
+    /// How long after its expiry a session is kept; `None`: [`super::rules::SessionConfig::session_grace_s`].
     pub grace_s: Option<u32>,
 }
 

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use super::rules::Rules;
+use super::rules::SessionConfig;
 use super::transaction::OpenRequest;
 use crate::sip::{Message, reason_of};
 
@@ -142,10 +142,10 @@ impl TryLater {
         }
     }
 
-    pub fn response(self, rules: &Rules, open: &OpenRequest) -> Message {
+    pub fn response(self, config: &SessionConfig, open: &OpenRequest) -> Message {
         let (status, retry_after_s) = self.status();
         let mut response = open.response(status, reason_of(status), None);
-        response.headers.push("Server", &rules.product);
+        response.headers.push("Server", &config.product);
         if let Some(seconds) = retry_after_s {
             response.headers.push("Retry-After", seconds.to_string());
         }

@@ -5,14 +5,14 @@ use std::sync::Arc;
 
 use super::appearance::{Appearance, split_phone};
 use super::dial_plan::DialPlan;
-use super::directory::Directory;
+use super::directory::UserIndex;
 use super::number::Numbers;
 use super::profile::Switches;
 use crate::csta::Features;
 
 /// Immutable; a reload makes a new one.
 #[derive(Clone, Debug)]
-pub struct Rules {
+pub struct SessionConfig {
     /// Our Contact, e.g. `<sip:rccgw@rccgw.contoso.com:5065;transport=tls>`: the shared name of all nodes,
     /// never a node's own.
     pub contact: String,
@@ -51,7 +51,7 @@ pub struct Rules {
     pub features: Arc<Features>,
     /// By prefix of the User-Agent; the longest match wins.
     pub switches: Vec<(String, Switches)>,
-    pub directory: Arc<Directory>,
+    pub user_index: Arc<UserIndex>,
     pub dial_plan: Arc<DialPlan>,
     /// Phone system by link name, for links to other systems than the default one.
     pub systems: BTreeMap<String, String>,
@@ -59,12 +59,12 @@ pub struct Rules {
     pub partitioned_systems: BTreeSet<Option<String>>,
 }
 
-impl Rules {
+impl SessionConfig {
     /// Number translation for this link.
     pub fn numbers<'r>(&'r self, link: &'r str) -> Numbers<'r> {
-        let Self { directory, dial_plan, phone_context, .. } = self;
+        let Self { user_index, dial_plan, phone_context, .. } = self;
         let system = self.systems.get(link).map(String::as_str);
-        Numbers { directory, plan: dial_plan, phone_context, link, system }
+        Numbers { user_index, plan: dial_plan, phone_context, link, system }
     }
 
     /// The device id of a user's phone, as its phone system expects it.

@@ -2,7 +2,7 @@
 //! and the side that refreshes it.
 
 use super::profile::Profile;
-use super::rules::Rules;
+use super::rules::SessionConfig;
 use crate::sip::Message;
 
 /// The shortest interval that RFC 4028 §4 allows.
@@ -66,19 +66,19 @@ impl RequestedTimer {
     }
 
     /// Whether to answer 422 with our Min-SE. A client without session timers could not react to it.
-    pub fn is_too_short(&self, rules: &Rules) -> bool {
-        self.is_supported && self.interval_s.is_some_and(|seconds| seconds < rules.min_se_s)
+    pub fn is_too_short(&self, config: &SessionConfig) -> bool {
+        self.is_supported && self.interval_s.is_some_and(|seconds| seconds < config.min_se_s)
     }
 
     /// `previous`: the previous agreement of this dialog. `None`: the session has no timer.
-    pub fn agree(&self, previous: Option<Agreed>, rules: &Rules) -> Option<Agreed> {
+    pub fn agree(&self, previous: Option<Agreed>, config: &SessionConfig) -> Option<Agreed> {
         let shortest = self.min_s.max(INTERVAL_S_MIN);
         let requested = match (self.interval_s, self.is_supported) {
             (Some(seconds), true) => seconds,
             // A proxy has set it for the client. It is raised, because the client would not understand a 422
             // (RFC 4028 §8.1, erratum 1687).
-            (Some(seconds), false) => seconds.max(rules.min_se_s),
-            (None, true) => previous.map_or(rules.session_expires_s, |previous| previous.interval_s).max(shortest),
+            (Some(seconds), false) => seconds.max(config.min_se_s),
+            (None, true) => previous.map_or(config.session_expires_s, |previous| previous.interval_s).max(shortest),
             (None, false) => return None,
         };
         let refresher = match (self.is_supported, self.refresher) {
@@ -88,7 +88,7 @@ impl RequestedTimer {
             (true, None) => previous.map_or(Refresher::Uac, |previous| previous.refresher),
         };
         // A very long interval is lowered, but never below the client's minimum.
-        let interval_s = requested.min(rules.idle_expires_s.max(shortest));
+        let interval_s = requested.min(config.idle_expires_s.max(shortest));
         (refresher == Refresher::Uac || self.takes_update).then_some(Agreed { interval_s, refresher })
     }
 }

@@ -41,7 +41,7 @@ pub fn sign_in(
     let no = |response: Message, refusal| SignIn::Refused { response, refusal, user: user.clone() };
     let plain = |status: u16| {
         let mut response = open.response(status, reason_of(status), None);
-        response.headers.push("Server", &cx.rules.product);
+        response.headers.push("Server", &cx.config.product);
         response
     };
     let bad = |reason: &str| {
@@ -70,17 +70,17 @@ pub fn sign_in(
         },
         Err(error) => return no(bad(&error.to_string()), None),
     };
-    match decide_for_lync(&cx.rules.directory, &user) {
+    match decide_for_lync(&cx.config.user_index, &user) {
         Ok(()) => {}
         Err(Denial::Blocked) => return refuse(cx, open, Refusal::NoClientLicense, user),
         Err(_) => return refuse(cx, open, Refusal::UserUnknown, user),
     }
     let chosen = choice_of(&user);
-    let appearance = match cx.rules.directory.chosen_appearance(&user, line.as_deref(), chosen.as_ref()) {
+    let appearance = match cx.config.user_index.chosen_appearance(&user, line.as_deref(), chosen.as_ref()) {
         Ok(appearance) => appearance,
         Err(refusal) => return refuse(cx, open, refusal, user),
     };
-    let dialog = match Dialog::begin(invite, id.as_str(), cx.rules, cx.now) {
+    let dialog = match Dialog::begin(invite, id.as_str(), cx.config, cx.now) {
         Ok(dialog) => dialog,
         Err(problem) => return no(bad(&problem.to_string()), None),
     };
@@ -93,7 +93,7 @@ pub fn sign_in(
     session.began = cx.now;
     let body = session.status_body(cx, &namespace);
     let routes = record_routes(invite);
-    let message = session.dialog.accept(open, &routes, cx.rules, Some(&body));
+    let message = session.dialog.accept(open, &routes, cx.config, Some(&body));
     session.remember(open, 200, AnswerBody::Xml(body.clone()));
     let retransmission = Retransmission::first(cx.now);
     session.unconfirmed = Some(Box::new(Unconfirmed {
@@ -111,7 +111,7 @@ pub fn sign_in(
 pub fn refuse(cx: Context<'_>, open: &OpenRequest, refusal: Refusal, user: String) -> SignIn {
     let status = refusal.status();
     let mut response = open.response(status, reason_of(status), None);
-    response.headers.push("Server", &cx.rules.product);
+    response.headers.push("Server", &cx.config.product);
     response.headers.push("Warning", warning(cx, refusal.name()));
     SignIn::Refused { response, refusal: Some(refusal), user }
 }

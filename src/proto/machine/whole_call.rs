@@ -13,7 +13,7 @@ use super::number::Numbers;
 use super::party::uncertain;
 use super::tel::Tel;
 use crate::config::CallerNumbers;
-use crate::id::Moment;
+use crate::id::Timestamp;
 
 /// One report of a driver to its link.
 #[derive(Clone, Debug, PartialEq)]
@@ -94,7 +94,7 @@ pub struct WholeCall {
     pub id: String,
     /// The call began before the link came up.
     pub is_partial: bool,
-    pub started_at: Moment,
+    pub started_at: Timestamp,
     /// The phone or outside line that has begun it.
     pub origin: String,
     /// The caller ID of `origin`, if it is short enough for an extension. A user's second endpoint has that user's.
@@ -135,7 +135,7 @@ pub struct WholeCall {
 /// When and where a call was answered.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Answer {
-    pub at: Moment,
+    pub at: Timestamp,
     /// A device, or the number that was passed to an outside line. Empty: a conference room.
     pub by: String,
 }
@@ -143,7 +143,7 @@ pub struct Answer {
 /// When and how a call or a part has ended.
 #[derive(Clone, Debug, PartialEq)]
 pub struct End {
-    pub at: Moment,
+    pub at: Timestamp,
     pub result: CallResult,
     pub failure: Option<CallFailure>,
 }
@@ -162,8 +162,8 @@ pub struct Part {
     pub other: NamedParty,
     /// How often `other`, the direction or the whole call has changed.
     pub changes: u32,
-    pub started_at: Moment,
-    pub answered_at: Option<Moment>,
+    pub started_at: Timestamp,
+    pub answered_at: Option<Timestamp>,
     /// The phone that has answered instead of this one, if any, in the form of [`Answer::by`].
     pub answered_by: String,
     pub end: Option<End>,
@@ -184,7 +184,7 @@ pub struct WaitingCaller {
     #[serde(default)]
     pub id: String,
     pub party: NamedParty,
-    pub since: Moment,
+    pub since: Timestamp,
     /// The devices that have had this parked caller as their party.
     #[serde(default)]
     pub known_to: Vec<String>,

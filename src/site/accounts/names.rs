@@ -71,7 +71,7 @@ impl Names {
 
     /// `None`: the name is a listed SIP address.
     fn as_mail(&self, name: &str) -> Option<String> {
-        if self.users.in_use().directory.appearances_of(name.trim()).next().is_some() {
+        if self.users.in_use().user_index.appearances_of(name.trim()).next().is_some() {
             return None;
         }
         Some(name.trim().to_lowercase())

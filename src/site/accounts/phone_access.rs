@@ -4,7 +4,7 @@
 
 use lyncpin_proto::machine::access::{AccountStatus, Action, Credential, Denial, PersonStatus, decide};
 use lyncpin_proto::machine::api_token::ApiToken;
-use lyncpin_proto::machine::personal_phone::{PersonalPhone, PhoneAccount, PhoneSignIn};
+use lyncpin_proto::machine::personal_phone::{UserProfile, PhoneAccount, PhoneSignIn};
 use lyncpin_users::UserList;
 
 use super::account_book::AccountBook;
@@ -21,7 +21,7 @@ pub(crate) struct PhoneAccess<'a> {
     pub book: &'a AccountBook,
     pub user: &'a str,
     /// The record of `user`.
-    pub phone: &'a PersonalPhone,
+    pub phone: &'a UserProfile,
 }
 
 impl PhoneAccess<'_> {
@@ -35,10 +35,10 @@ impl PhoneAccess<'_> {
     }
 
     pub fn check_token(&self, token: &ApiToken, action: Action) -> Result<(), Denial> {
-        let status = match &token.holder {
+        let status = match &token.owner {
             None => AccountStatus::Ended,
-            Some(holder) if holder.is_suspended => AccountStatus::Unconfirmed,
-            Some(holder) => self.account_status(&holder.account, token.created_ms),
+            Some(owner) if owner.is_suspended => AccountStatus::Unconfirmed,
+            Some(owner) => self.account_status(&owner.account, token.created_ms),
         };
         decide(Credential::Token(token.scope), status, Some(self.person), action)
     }
@@ -79,7 +79,7 @@ impl PhoneAccess<'_> {
     /// Whether the person's last sign-in at the provider still gives access at this address.
     fn is_confirmed(&self) -> bool {
         let Self { users, sign_on, user, phone, .. } = *self;
-        let is_own = |id| users.may_be_address_of(user, id) && phone.domain_holder().is_none_or(|own| own == id);
+        let is_own = |id| users.may_be_address_of(user, id) && phone.domain_owner().is_none_or(|own| own == id);
         // `None`: an older version has made the sign-in.
         let provided = phone.provided.as_ref();
         sign_on.is_some_and(|sign_on| provided.is_none_or(|provided| sign_on.confirms(provided)))

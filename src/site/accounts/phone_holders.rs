@@ -10,14 +10,14 @@ use lyncpin_node::store::site::{Edit, EditError};
 use lyncpin_proto::machine::api_token::ApiToken;
 use lyncpin_proto::machine::directory::user_hash;
 use lyncpin_proto::machine::person_id::Address;
-use lyncpin_proto::machine::personal_phone::{PersonalPhone, PhoneAccount, PhoneSignIn};
+use lyncpin_proto::machine::personal_phone::{UserProfile, PhoneAccount, PhoneSignIn};
 use lyncpin_users::UserList;
 use tracing::warn;
 
 use super::Accounts;
 use super::account_book::{Account, AccountBook};
 use super::phone_problem::{PhoneError, PhoneErrorCode};
-use crate::people::{People, Register};
+use crate::people::{People, PersonRegistry};
 
 /// Changes with the account's password.
 pub(crate) fn local_account(account: &Account) -> PhoneAccount {
@@ -30,13 +30,13 @@ fn account_naming<'b>(book: &'b AccountBook, name: &str, user: &str) -> Option<&
 }
 
 /// False: this account of the gateway was given the phone of a domain account, which no longer has the address.
-pub(crate) fn is_with_its_person(users: &UserList, user: &str, phone: &PersonalPhone, name: &str) -> bool {
-    phone.person_of_local(name).is_none_or(|person| users.may_be_address_of(user, person))
+pub(crate) fn is_with_its_person(users: &UserList, user: &str, profile: &UserProfile, name: &str) -> bool {
+    profile.person_of_local(name).is_none_or(|person| users.may_be_address_of(user, person))
 }
 
 /// Whether a person's token has ended with its account of the gateway, or with that account's password.
 pub(crate) fn has_ended(book: &AccountBook, user: &str, token: &ApiToken) -> bool {
-    token.holder.as_ref().is_none_or(|holder| !is_current(book, user, &holder.account))
+    token.owner.as_ref().is_none_or(|owner| !is_current(book, user, &owner.account))
 }
 
 /// Whether an account of the gateway still names this user, and has this password.
@@ -45,28 +45,28 @@ pub(super) fn is_current(book: &AccountBook, user: &str, account: &PhoneAccount)
     account_naming(book, name, user).is_some_and(|now| *account == local_account(now))
 }
 
-/// Adds a sign-in to the record of `user`, whose former holders leave it first. `person`: the domain account that the
+/// Adds a sign-in to the record of `user`, whose former owners leave it first. `person`: the domain account that the
 /// user list has at this address.
 pub(crate) fn begin(
-    phone: &mut PersonalPhone,
+    profile: &mut UserProfile,
     book: &AccountBook,
     user: &str,
     sign_in: PhoneSignIn,
     person: Option<&str>,
 ) {
-    let previous = phone.local_holders().filter(|name| account_naming(book, name, user).is_none());
+    let previous = profile.local_owners().filter(|name| account_naming(book, name, user).is_none());
     for name in previous.map(str::to_owned).collect::<Vec<_>>() {
-        phone.release_local(&name);
+        profile.release_local(&name);
     }
     match &sign_in.account {
-        PhoneAccount::Domain(id) => phone.hold_for_domain(id),
-        PhoneAccount::Local { name, .. } => phone.hold_for_local(name, person),
+        PhoneAccount::Domain(id) => profile.assign_to_domain(id),
+        PhoneAccount::Local { name, .. } => profile.assign_to_local(name, person),
         PhoneAccount::Provider => {}
     }
     let is_company_account = !matches!(sign_in.account, PhoneAccount::Local { .. });
-    phone.begin(sign_in);
+    profile.begin(sign_in);
     if is_company_account {
-        phone.release_all_local();
+        profile.release_all_local();
     }
 }
 
@@ -75,7 +75,7 @@ pub(crate) fn begin(
 pub(crate) enum Release {
     Always,
     /// If the record names it.
-    IfHolder,
+    IfOwner,
     /// If the address has passed to another domain account.
     IfMoved,
 }
@@ -87,19 +87,19 @@ pub(crate) async fn release_local(backend: &dyn Backend, account: &Account, when
     let (Some(user), true) = (&account.user, has_phone_page) else { return };
     let releasing = async {
         let (node, people) = (backend.feature::<Node>()?, backend.feature::<People>()?);
-        let phone = people.record_at(&Address::of(user))?;
+        let profile = people.record_at(&Address::of(user))?;
         let name = account.name.as_str();
         let is_due = match when {
             Release::Always => true,
-            Release::IfHolder => phone.local_holders().any(|holder| holder == name),
-            Release::IfMoved => !is_with_its_person(&people.list, user, &phone, name),
+            Release::IfOwner => profile.local_owners().any(|owner| owner == name),
+            Release::IfMoved => !is_with_its_person(&people.list, user, &profile, name),
         };
         if is_due {
-            let release = |phone: &mut PersonalPhone| {
-                phone.release_local(name);
+            let release = |profile: &mut UserProfile| {
+                profile.release_local(name);
                 Ok(())
             };
-            edit_phone(&node, &people.register, user, &release).await?;
+            edit_phone(&node, &people.registry, user, &release).await?;
         }
         Ok::<_, PhoneError>(())
     };
@@ -111,17 +111,17 @@ pub(crate) async fn release_local(backend: &dyn Backend, account: &Account, when
 /// Changes the record of the person who has this address now.
 pub(crate) async fn edit_phone(
     node: &Node,
-    register: &Register,
+    registry: &PersonRegistry,
     user: &str,
-    change: &(dyn Fn(&mut PersonalPhone) -> Result<(), PhoneError> + Sync),
+    change: &(dyn Fn(&mut UserProfile) -> Result<(), PhoneError> + Sync),
 ) -> Result<(), PhoneError> {
     let address = Address::of(user);
-    // Without its holder, the stored record would be replaced like that of a former one.
-    register.load(&address).map_err(ApiError::failed)?;
-    let change = |phone: &mut PersonalPhone| {
-        *phone = register.own_record(&address, std::mem::take(phone));
-        change(phone)?;
-        phone.name_people(&address, |address| Some(register.load(address).ok()?.holder.id));
+    // Without its owner, the stored record would be replaced like that of a former one.
+    registry.load(&address).map_err(ApiError::failed)?;
+    let change = |profile: &mut UserProfile| {
+        *profile = registry.own_record(&address, std::mem::take(profile));
+        change(profile)?;
+        profile.name_people(&address, |address| Some(registry.load(address).ok()?.person.id));
         Ok(())
     };
     edit(node, &key(user), &change).await

@@ -131,7 +131,7 @@ impl SiteAccounts {
         if decoded.version != version {
             let records = self.records.store().scan(KEY);
             let contents = Contents::of(&records);
-            // A new book makes the register of people read the whole user list.
+            // A new book makes the person registry read the whole user list.
             if contents != decoded.contents {
                 let mut book = Parts::read(&records).map_err(ApiError::failed)?.joined();
                 book.follow_terms(self.terms.as_deref());

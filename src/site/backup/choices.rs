@@ -7,7 +7,7 @@ use lyncpin_node::actor::personal_phone::{PREFIX, key};
 use lyncpin_node::store::site::{Edit, EditError};
 use lyncpin_node::store::{Record, Records, part_of};
 use lyncpin_proto::machine::person_id::Address;
-use lyncpin_proto::machine::personal_phone::PersonalPhone;
+use lyncpin_proto::machine::personal_phone::UserProfile;
 use lyncpin_proto::machine::restore::{Skip, Tally};
 
 use super::people::SavedPeople;
@@ -26,7 +26,7 @@ pub(super) async fn restore(
 ) -> Result<(Tally, Vec<(Address, Record)>), EditError<!>> {
     let (mut tally, mut with_calls) = (Tally::default(), Vec::new());
     for some in saved.chunks(BATCH) {
-        let mut phones: BTreeMap<Arc<str>, PersonalPhone> = BTreeMap::new();
+        let mut phones: BTreeMap<Arc<str>, UserProfile> = BTreeMap::new();
         for record in some {
             let Some((key, phone)) = with_present_key(record, people, &mut tally) else { continue };
             if has_missed_calls(record) {
@@ -38,7 +38,7 @@ pub(super) async fn restore(
         let keys: Vec<Arc<str>> = phones.keys().cloned().collect();
         // The change may be repeated. Its last outcome counts.
         let mut skipped: BTreeMap<String, Option<Skip>> = BTreeMap::new();
-        let decide = |key: &str, present: Option<&PersonalPhone>| {
+        let decide = |key: &str, present: Option<&UserProfile>| {
             let merged = merged(present, &phones[key], is_revoked);
             skipped.insert(key.to_owned(), merged.as_ref().err().copied());
             Ok(merged.map_or(Edit::Keep, Edit::Put))
@@ -46,8 +46,8 @@ pub(super) async fn restore(
         records.edit_all(&keys, decide).await?;
 
         for (key, skip) in skipped {
-            // A record without belongings is restored only for the accounts that it names, so it is not counted.
-            if !phones[key.as_str()].has_belongings() {
+            // A record without preferences is restored only for the accounts that it names, so it is not counted.
+            if !phones[key.as_str()].has_preferences() {
                 continue;
             }
             match skip {
@@ -60,9 +60,9 @@ pub(super) async fn restore(
 }
 
 /// A saved record, with the key of its person's present address. `None`: it is skipped.
-fn with_present_key(record: &Record, people: &SavedPeople, tally: &mut Tally) -> Option<(Arc<str>, PersonalPhone)> {
+fn with_present_key(record: &Record, people: &SavedPeople, tally: &mut Tally) -> Option<(Arc<str>, UserProfile)> {
     let user = record.key.trim_start_matches(PREFIX);
-    let Ok(mut phone) = part_of::<PersonalPhone, PersonalPhone>(record) else {
+    let Ok(mut phone) = part_of::<UserProfile, UserProfile>(record) else {
         tally.skip(Skip::Unreadable, user);
         return None;
     };
@@ -81,7 +81,7 @@ fn with_present_key(record: &Record, people: &SavedPeople, tally: &mut Tally) ->
     {
         return Some((key(present.as_str()).into(), phone));
     }
-    if !phone.has_belongings() && !has_calls {
+    if !phone.has_preferences() && !has_calls {
         return None;
     }
     if present.is_some() {
@@ -106,10 +106,10 @@ fn with_present_key(record: &Record, people: &SavedPeople, tally: &mut Tally) ->
 
 /// The person may have signed in to the page again, and has a record without a choice then.
 fn merged(
-    present: Option<&PersonalPhone>,
-    saved: &PersonalPhone,
+    present: Option<&UserProfile>,
+    saved: &UserProfile,
     is_revoked: &IsRevoked,
-) -> Result<PersonalPhone, Skip> {
+) -> Result<UserProfile, Skip> {
     let Some(present) = present else {
         let mut phone = saved.clone();
         phone.admit(saved);
@@ -122,7 +122,7 @@ fn merged(
         return if phone == *present { Err(Skip::Changed) } else { Ok(phone) };
     }
     phone.chosen = phone.chosen.or_else(|| saved.chosen.clone());
-    phone.marks.holder_since_ms = phone.marks.holder_since_ms.max(saved.marks.holder_since_ms);
+    phone.marks.owner_since_ms = phone.marks.owner_since_ms.max(saved.marks.owner_since_ms);
     phone.marks.cleared_ms = phone.marks.cleared_ms.max(saved.marks.cleared_ms);
     phone.marks.seen_ms = phone.marks.seen_ms.max(saved.marks.seen_ms);
     phone.add_contacts(&saved.contacts);

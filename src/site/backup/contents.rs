@@ -7,7 +7,7 @@ use futures_util::TryStreamExt;
 use lyncpin_node::actor::{personal_phone, record};
 use lyncpin_node::calls::{CALL_BACKS, OUTBOX};
 use lyncpin_node::store::backup::{Reader, bytes_of};
-use lyncpin_node::store::kinds::{ENTERED_CONTACTS, READ_TOKENS_KEY, RecordType};
+use lyncpin_node::store::kinds::{MANUAL_CONTACTS, READ_TOKENS_KEY, RecordType};
 use lyncpin_node::store::{Record, removals};
 use lyncpin_proto::machine::alone::RecordKind;
 use lyncpin_proto::machine::restore::{Skip, Tally};
@@ -121,9 +121,9 @@ impl Contents {
             }
             key if key.starts_with(accounts::records::KEY) => self.accounts.push(record),
             key if key.starts_with(register::PREFIX) => self.people.push(record),
-            key if key.starts_with(ENTERED_CONTACTS) => self.contacts.push(record),
+            key if key.starts_with(MANUAL_CONTACTS) => self.contacts.push(record),
             key if key.starts_with(CONFLICTS) || key.starts_with(held_import::PREFIX) => self.conflicts.push(record),
-            key if UserList::is_entered(key) => self.users.push(record),
+            key if UserList::is_manual_user(key) => self.users.push(record),
             key if key.starts_with(personal_phone::PREFIX) => self.choices.push(record),
             key if key.starts_with(CALL_BACKS) => self.call_backs.push(record),
             key if key.starts_with(history::PREFIX) => self.changes.push(record),

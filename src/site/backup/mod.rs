@@ -12,7 +12,7 @@
 //! | sessions of Lync clients, calls of the trunk | once, into a pair that has lost its store |
 //! | the site's settings | as a version; into the one in use, each section that was not changed here |
 //! | the certificate of the pages | if there is none, and the saved one has not expired |
-//! | the register of people | except where a person was removed or renamed here |
+//! | the person registry | except where a person was removed or renamed here |
 //! | open questions of imports | together with their people |
 //! | sign-ins at the pages | never |
 //! | users and contacts of files and Active Directory, presence | never: their sources are read again |
@@ -49,7 +49,7 @@ use lyncpin_node::supervision::spec::ChildSpec;
 use lyncpin_proto::alert::Alert;
 use lyncpin_proto::config::{Config, Diagnostic};
 use lyncpin_users::feature::Users;
-use lyncpin_users::identity::PeopleRegister;
+use lyncpin_users::identity::RegistryAccess;
 
 use self::nightly::NightlyBackups;
 pub use self::saved_site::SavedSite;
@@ -151,7 +151,7 @@ impl Backups {
     pub async fn backup_file(&self) -> Result<Vec<u8>, ApiError> {
         let records = &self.node.records;
         records.store().catch_up().await.map_err(ApiError::failed)?;
-        // Err: the register may lack a person who has just got an account, which is no reason to have no backup.
+        // Err: the registry may lack a person who has just got an account, which is no reason to have no backup.
         let _ = self.people.update().await;
         let (snapshot, _) = snapshot(&self.node).await;
         spawn_blocking(|| backup::write(snapshot)).await.map_err(ApiError::failed)

@@ -1,4 +1,4 @@
-//! Restores the register of people. It comes first, because accounts and records name its ids.
+//! Restores the person registry. It comes first, because accounts and records name its ids.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -12,15 +12,15 @@ use lyncpin_proto::machine::restore::Skip;
 use super::tokens::IsRevoked;
 use crate::migration::ConvertedRecord;
 use crate::people::binding::right_of;
-use crate::people::machine::{AddressRecord, Holder, State};
-use crate::people::register::{Register, key};
+use crate::people::machine::{AddressRecord, RegisteredPerson, State};
+use crate::people::register::{PersonRegistry, key};
 
 /// Records in one change.
 const BATCH: usize = 256;
 
-/// The register as the backup has it.
+/// The registry as the backup has it.
 pub(super) struct SavedPeople {
-    register: Register,
+    registry: PersonRegistry,
     address_records: BTreeMap<Arc<str>, ConvertedRecord>,
     /// For each address with an entry in the backup: whether that person is in the list after the restore.
     returning: BTreeMap<Address, bool>,
@@ -29,9 +29,9 @@ pub(super) struct SavedPeople {
 }
 
 impl SavedPeople {
-    /// `named`: the addresses that the backup's other records name. The register may lack them.
+    /// `named`: the addresses that the backup's other records name. The registry may lack them.
     pub fn new(
-        register: Register,
+        registry: PersonRegistry,
         saved: &[Record],
         named: impl Iterator<Item = Address>,
         returning: BTreeMap<Address, bool>,
@@ -49,13 +49,13 @@ impl SavedPeople {
                 .entry(key(&address))
                 .or_insert_with(|| AddressRecord::first(address, State::Restored).into());
         }
-        Self { register, address_records, returning, also_removed }
+        Self { registry, address_records, returning, also_removed }
     }
 
     /// Leaves out the accounts of single sign-on that an administrator has made the site forget since.
     pub fn without_forgotten(mut self, is_revoked: &IsRevoked) -> Self {
         for ConvertedRecord { record, .. } in self.address_records.values_mut() {
-            let subjects = record.holder.subject.iter().chain(&record.barred_subjects);
+            let subjects = record.person.subject.iter().chain(&record.barred_subjects);
             let forgotten: Vec<String> = subjects.filter(|subject| is_revoked(&right_of(subject))).cloned().collect();
             for subject in &forgotten {
                 record.forget(subject);
@@ -67,15 +67,15 @@ impl SavedPeople {
     /// The person who had this address at the time of the backup.
     pub fn person_at(&self, address: &Address) -> PersonId {
         let saved = self.address_records.get(&key(address)).map(|saved| saved.record.clone());
-        saved.unwrap_or_else(|| AddressRecord::first(address.clone(), State::Restored)).holder.id
+        saved.unwrap_or_else(|| AddressRecord::first(address.clone(), State::Restored)).person.id
     }
 
     /// `None`: the person has been removed since.
     pub fn address_of(&self, person: &PersonId) -> Option<Address> {
-        self.register.address_of(person)
+        self.registry.address_of(person)
     }
 
-    /// Whether the backup's person of this address stays out of the list. Their belongings must stay out too, because a
+    /// Whether the backup's person of this address stays out of the list. Their preferences must stay out too, because a
     /// new site cannot tell that person from the one who has the address now, or gets it later.
     pub fn is_left_out(&self, address: &Address) -> bool {
         self.returning.get(address) == Some(&false)
@@ -101,17 +101,17 @@ impl SavedPeople {
         if !self.also_removed {
             return Err(Skip::Removed);
         }
-        if self.returns_to(address) { Ok(self.register.person_at(address)) } else { Err(Skip::NoPerson) }
+        if self.returns_to(address) { Ok(self.registry.person_at(address)) } else { Err(Skip::NoPerson) }
     }
 
     /// Whether the restore enters the backup's person at an address that is free, or a source lists that person again.
     fn returns_to(&self, address: &Address) -> bool {
-        let present = self.register.address_record(address).holder;
+        let present = self.registry.address_record(address).person;
         if present.state == State::Vacant {
             return self.returning.get(address) == Some(&true);
         }
         let Some(ConvertedRecord { record: saved, .. }) = self.address_records.get(&key(address)) else { return false };
-        self.also_removed && self.address_of(&saved.holder.id).is_none() && is_listed_again(&saved.holder, &present)
+        self.also_removed && self.address_of(&saved.person.id).is_none() && is_listed_again(&saved.person, &present)
     }
 
     /// Removals and renames at this site stay. An invitation is not restored, because it may have been used since.
@@ -131,10 +131,10 @@ impl SavedPeople {
         }
 
         let mut restored = converted.clone();
-        let holder = &mut restored.record.holder;
-        holder.invitation = None;
-        if matches!(holder.state, State::Listed | State::Unchecked) {
-            holder.state = State::Restored;
+        let person = &mut restored.record.person;
+        person.invitation = None;
+        if matches!(person.state, State::Listed | State::Unchecked) {
+            person.state = State::Restored;
         }
         Edit::Put(restored)
     }
@@ -143,14 +143,14 @@ impl SavedPeople {
         let decide =
             |key: &str, present: Option<&ConvertedRecord>| Ok::<_, !>(self.decide(&self.address_records[key], present));
         for some in Vec::from_iter(self.address_records.keys().cloned()).chunks(BATCH) {
-            self.register.0.edit_all(some, decide).await?;
+            self.registry.0.edit_all(some, decide).await?;
         }
         Ok(())
     }
 }
 
 /// Whether the list has exactly the rows of the saved person. An entry without a name may be a successor's.
-fn is_listed_again(saved: &Holder, present: &Holder) -> bool {
+fn is_listed_again(saved: &RegisteredPerson, present: &RegisteredPerson) -> bool {
     let Some(rows) = &saved.description else { return false };
     present.state == State::Listed
         && present.description == saved.description
@@ -161,17 +161,17 @@ fn is_listed_again(saved: &Holder, present: &Holder) -> bool {
 /// A removal has barred the person's account at the provider. It is theirs again when the removal is undone.
 fn rebound(present: &AddressRecord, saved: &AddressRecord) -> Edit<ConvertedRecord> {
     let mut address_record = present.clone();
-    if let Some(subject) = &saved.holder.subject
+    if let Some(subject) = &saved.person.subject
         && present.bars(subject)
-        && present.holder.subject.is_none()
+        && present.person.subject.is_none()
     {
         address_record.forget(subject);
-        address_record.holder.subject = Some(subject.clone());
-        address_record.holder.binding.clone_from(&saved.holder.binding);
+        address_record.person.subject = Some(subject.clone());
+        address_record.person.binding.clone_from(&saved.person.binding);
     }
     Edit::Put(address_record.into())
 }
 
 fn lacks_binding(present: &AddressRecord, saved: &AddressRecord) -> bool {
-    present.holder.subject.is_none() && saved.holder.subject.is_some()
+    present.person.subject.is_none() && saved.person.subject.is_some()
 }

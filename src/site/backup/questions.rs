@@ -9,21 +9,21 @@ use lyncpin_users::{UserList, UserRefused, waiting};
 
 use crate::migration::held_import;
 use crate::people::machine::State;
-use crate::people::register::Register;
+use crate::people::register::PersonRegistry;
 
-/// Call it after the register is restored, and before the users are.
-pub(super) async fn restore(list: &UserList, register: &Register, saved: &[Record]) -> Result<(), UserRefused> {
+/// Call it after the registry is restored, and before the users are.
+pub(super) async fn restore(list: &UserList, registry: &PersonRegistry, saved: &[Record]) -> Result<(), UserRefused> {
     let mut conflicts = Vec::new();
     for record in saved {
         if let Ok(conflict) = part_of::<IdentityConflict, IdentityConflict>(record)
             && conflict.is_of_import()
-            && register.address_record(&conflict.address).holder.state == State::Restored
+            && registry.address_record(&conflict.address).person.state == State::Restored
         {
             conflicts.push(conflict);
         }
     }
     if conflicts.iter().any(|conflict| conflict.is_held_back) {
-        held_import::restore(list, &register.0, saved).await?;
+        held_import::restore(list, &registry.0, saved).await?;
     }
     waiting::add_conflicts(list, &[], &conflicts).await?;
     Ok(())

@@ -27,7 +27,7 @@ use super::{
 };
 use crate::accounts::account_book::AccountBook;
 use crate::accounts::records::{Parts, SiteAccounts};
-use crate::people::register::Register;
+use crate::people::register::PersonRegistry;
 
 /// The records that a restore changes, with the parts of the node that write them.
 struct Target {
@@ -46,7 +46,7 @@ async fn check_users(
         let mut size = ListSize::default();
         let mut written = 0;
         let mut names = BTreeMap::new();
-        for (user, is_saved) in list.entered_with(&saved) {
+        for (user, is_saved) in list.manual_users_with(&saved) {
             size.add_user(&user.appearance, &user.person);
             written += usize::from(is_saved);
             if is_generated(&user.appearance.sip) && !user.person.name.is_empty() {
@@ -163,10 +163,10 @@ impl Backups {
             let (list, saved, is_removed) = (list.clone(), contents.users.clone(), is_removed.clone());
             run_blocking(move || list.returning(&saved, is_removed)).await.map_err(interrupted)?
         };
-        let register = Register(records.clone());
+        let registry = PersonRegistry(records.clone());
         let named = contents.choices.iter().map(|one| Address::of(one.key.trim_start_matches(personal_phone::PREFIX)));
         let now_ms = self.node.clock.now().0;
-        let people = SavedPeople::new(register.clone(), &contents.people, named, returning, terms.also_removed, now_ms)
+        let people = SavedPeople::new(registry.clone(), &contents.people, named, returning, terms.also_removed, now_ms)
             .without_forgotten(&is_revoked);
         // Calls are kept as the restored settings allow, and not as those of a new site do.
         let feed =
@@ -181,7 +181,7 @@ impl Backups {
         });
         records.add_removals(&saved_removals).await.map_err(interrupted)?;
         people.restore().await.map_err(interrupted)?;
-        questions::restore(list, &register, &contents.conflicts).await.map_err(interrupted)?;
+        questions::restore(list, &registry, &contents.conflicts).await.map_err(interrupted)?;
         report.accounts = accounts::restore(&target.accounts, &book, &people, &is_removed).await?;
         // Before the people's records, whose older missed calls would be converted a second time.
         report.call_backs =

@@ -24,7 +24,7 @@ pub struct SavedSite {
     /// The ids of the recovery keys that have encrypted its secrets.
     pub key_ids: BTreeSet<String>,
     pub accounts: usize,
-    pub entered_users: usize,
+    pub manual_users: usize,
     /// SHA-256 of the file.
     pub checksum: Vec<u8>,
     records: Vec<Record>,
@@ -59,7 +59,7 @@ impl SavedSite {
             nodes: contents.mark.as_ref().map(store_mark::nodes).unwrap_or_default(),
             key_ids: contents.key_ids(),
             accounts: book.accounts().len(),
-            entered_users: contents.users.len(),
+            manual_users: contents.users.len(),
             checksum: checksum.finish().as_ref().to_vec(),
             records,
             settings_record: contents.settings,

@@ -93,7 +93,7 @@ fn objection(node: &Node, session: &Session, have_ended: bool, signed_in: &HashS
     if have_ended || session.client_name() == "phone_page" {
         return Some(Skip::Ended);
     }
-    if node.rules.load().directory.entry_of(user, &Choice::of(&session.appearance)).is_none() {
+    if node.session_config.load().user_index.entry_of(user, &Choice::of(&session.appearance)).is_none() {
         return Some(Skip::NoRight);
     }
     None

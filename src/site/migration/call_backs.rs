@@ -18,7 +18,7 @@ use lyncpin_proto::machine::call_journal::RECENT_MAX;
 use lyncpin_proto::machine::call_journal::result::CallResult;
 use lyncpin_proto::machine::monitored_call::journal_of_call;
 use lyncpin_proto::machine::person_id::{Address, PersonId};
-use lyncpin_proto::machine::personal_phone::PersonalPhone;
+use lyncpin_proto::machine::personal_phone::UserProfile;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use serde_json::{Value, json};
@@ -27,9 +27,9 @@ use tracing::info;
 use super::missed_calls::{NAMES, OldRecord, is_copy, is_undecided, strip_record};
 use super::{BATCH, EARLIER_CALLS, JOURNAL, Raw, all_with_names, elements, is_changed_by, rewrite, strip};
 use crate::people::People;
-use crate::people::register::Register;
+use crate::people::register::PersonRegistry;
 
-const PHONE: u8 = PersonalPhone::KIND;
+const PHONE: u8 = UserProfile::KIND;
 const JOURNALS: &str = RecordType::CallJournal.prefix();
 
 /// The people's records that have old members.
@@ -41,7 +41,7 @@ pub(super) fn old_records(records: &Records) -> Vec<(Arc<str>, Value)> {
 
 /// Whether a person's record in a backup has missed calls. See [`People::restore_missed_calls`].
 pub(crate) fn has_missed_calls(saved: &Record) -> bool {
-    part_of::<PersonalPhone, OldRecord>(saved).is_ok_and(|old| old.has_entries())
+    part_of::<UserProfile, OldRecord>(saved).is_ok_and(|old| old.has_entries())
 }
 
 /// The ended calls in a journal, or in a record of earlier calls.
@@ -106,13 +106,13 @@ pub(super) fn calls_at(records: &Records, address: &Address) -> Vec<PhoneCall> {
 struct Person {
     /// The present one.
     address: Address,
-    phone: PersonalPhone,
+    phone: UserProfile,
     old: OldRecord,
 }
 
 /// The changes that the old forms require.
 struct Conversion {
-    register: Register,
+    registry: PersonRegistry,
     feed: Arc<CallFeed>,
     journals: Journals<JOURNAL>,
     earlier: Journals<EARLIER_CALLS>,
@@ -125,28 +125,28 @@ struct Conversion {
 
 impl Conversion {
     /// Reads all past calls: call it on a thread that serves no session.
-    fn new(register: Register, feed: Arc<CallFeed>) -> Self {
+    fn new(registry: PersonRegistry, feed: Arc<CallFeed>) -> Self {
         let mut stored: BTreeMap<String, Vec<CallBack>> = BTreeMap::new();
-        for one in register.0.load_partial::<CallBack, CallBack>(CALL_BACKS).flatten() {
+        for one in registry.0.load_partial::<CallBack, CallBack>(CALL_BACKS).flatten() {
             stored.entry(one.value.call.number.clone()).or_default().push(one.value);
         }
-        let journals = Journals::read(&register.0, RecordType::CallJournal);
-        let earlier = Journals::read(&register.0, RecordType::EarlierCalls);
-        Self { register, feed, journals, earlier, stored, call_backs: BTreeMap::new(), results: BTreeMap::new() }
+        let journals = Journals::read(&registry.0, RecordType::CallJournal);
+        let earlier = Journals::read(&registry.0, RecordType::EarlierCalls);
+        Self { registry, feed, journals, earlier, stored, call_backs: BTreeMap::new(), results: BTreeMap::new() }
     }
 
     /// The people who have missed calls in their records, or undecided ones in the journals.
     fn people(&self) -> Vec<Person> {
         let users = self.journals.undecided.iter().chain(&self.earlier.undecided);
-        let concerned = BTreeSet::from_iter(users.flat_map(|user| self.register.places(user)));
+        let concerned = BTreeSet::from_iter(users.flat_map(|user| self.registry.places(user)));
         let mut without_record = concerned.clone();
         let mut people = Vec::new();
-        for record in self.register.0.store().scan(PREFIX) {
-            let Ok(mut phone) = part_of::<PersonalPhone, PersonalPhone>(&record) else { continue };
-            let mut old = part_of::<PersonalPhone, OldRecord>(&record).unwrap_or_default();
+        for record in self.registry.0.store().scan(PREFIX) {
+            let Ok(mut phone) = part_of::<UserProfile, UserProfile>(&record) else { continue };
+            let mut old = part_of::<UserProfile, OldRecord>(&record).unwrap_or_default();
             let mut address = Address::of(record.key.trim_start_matches(PREFIX));
             // A review may have been interrupted before it moved or removed the record.
-            match phone.person.as_ref().map(|person| self.register.address_of(person)) {
+            match phone.person.as_ref().map(|person| self.registry.address_of(person)) {
                 Some(Some(present)) => address = present,
                 Some(None) => {
                     phone = phone.left_behind();
@@ -170,9 +170,9 @@ impl Conversion {
 
     fn add(&mut self, Person { address, phone, old }: &Person) {
         let last_calls = |user: &str| Vec::from_iter(self.journals.calls_at(user).into_iter().take(RECENT_MAX));
-        let recent = self.register.own_calls(address, phone, last_calls);
+        let recent = self.registry.own_calls(address, phone, last_calls);
         let all_calls = |user: &str| [self.journals.calls_at(user), self.earlier.calls_at(user)].concat();
-        for call in self.register.own_calls(address, phone, all_calls).into_iter().filter(is_undecided) {
+        for call in self.registry.own_calls(address, phone, all_calls).into_iter().filter(is_undecided) {
             // If one user of a shared phone has missed the call, it stays missed.
             match old.result_of(&call) {
                 Some(result) if result == call.result() => _ = self.results.insert(call.id, result),
@@ -181,15 +181,15 @@ impl Conversion {
             }
         }
 
-        let person = self.register.person_at(address);
+        let person = self.registry.person_at(address);
         for call_back in old.call_backs(recent) {
-            self.add_call_back(call_back, &person, phone.domain_holder().map(|account| (account, &person)));
+            self.add_call_back(call_back, &person, phone.domain_owner().map(|account| (account, &person)));
         }
-        for set_aside in &old.holders.set_aside {
+        for set_aside in &old.owners.set_aside {
             for call_back in set_aside.calls.call_backs(Vec::new()) {
                 // It follows the account from this address. Until then, the address's holder must not see it.
                 let is_hidden =
-                    phone.marks.is_of_former_holder || phone.marks.holder_since_ms > Some(call_back.call.last_ms());
+                    phone.marks.is_of_former_owner || phone.marks.owner_since_ms > Some(call_back.call.last_ms());
                 let no_person = PersonId { first_address: Address::of("set.aside@lyncpin.invalid"), generation: 0 };
                 self.add_call_back(
                     call_back,
@@ -214,7 +214,7 @@ impl Conversion {
         let key = call_back_key(&call_back.call);
         let is_kept = accepts_call_backs(&self.feed) && keep_call_back(&self.feed, &mut call_back);
         // An unreadable record would stop the commit of all others.
-        if is_kept && self.register.0.load::<CallBack>(&key).is_ok() {
+        if is_kept && self.registry.0.load::<CallBack>(&key).is_ok() {
             let call_back = self.call_backs.entry(key).or_insert(call_back);
             call_back.owed_by.push(owner);
             call_back.accounts.extend(account.map(|(account, person)| (account.to_owned(), person.clone())));
@@ -223,7 +223,7 @@ impl Conversion {
 
     /// The line with which version 0.5 has closed the missed call with this key. Empty: the site's lists are masked.
     fn closed_by(&self, key: &str) -> Option<String> {
-        let record = self.register.0.store().read(&format!("{JOURNALS}{:016x}", journal_of_call(key)))?;
+        let record = self.registry.0.store().read(&format!("{JOURNALS}{:016x}", journal_of_call(key)))?;
         Some(Journals::<JOURNAL>::calls_in(&record).recent.pop()?.answered_by)
     }
 
@@ -242,7 +242,7 @@ impl Conversion {
             Ok(Edit::Put(call_back))
         };
         for some in Vec::from_iter(self.call_backs.keys().cloned()).chunks(BATCH) {
-            self.register.0.edit_all(some, decide).await.map_err(ApiError::failed)?;
+            self.registry.0.edit_all(some, decide).await.map_err(ApiError::failed)?;
         }
         Ok(())
     }
@@ -263,13 +263,13 @@ impl Conversion {
 impl People {
     /// `has_old_journals`: false if they are converted already.
     pub(super) async fn convert_missed_calls(&self, has_old_journals: bool) -> Result<(), ApiError> {
-        let (register, feed) = (self.register.clone(), self.calls.clone());
+        let (registry, feed) = (self.registry.clone(), self.calls.clone());
         let planning = run_blocking(move || {
-            let old = old_records(&register.0);
+            let old = old_records(&registry.0);
             let has_entries =
                 old.iter().any(|(_, json)| OldRecord::deserialize(json).is_ok_and(|old| old.has_entries()));
             let conversion = (has_old_journals || has_entries).then(|| {
-                let mut conversion = Conversion::new(register, feed);
+                let mut conversion = Conversion::new(registry, feed);
                 conversion.people().iter().for_each(|person| conversion.add(person));
                 conversion
             });
@@ -277,7 +277,7 @@ impl People {
         });
         let (keys, conversion) = planning.await;
 
-        let records = &self.register.0;
+        let records = &self.registry.0;
         if let Some(conversion) = conversion {
             conversion.store_call_backs().await?;
             let Conversion { journals, earlier, call_backs, .. } = &conversion;
@@ -291,9 +291,9 @@ impl People {
             strip_record(record);
             // Only a record that names its person gives that person a list of call-backs of the full length.
             if let Some(members) = record.as_object_mut()
-                && let Ok(present) = self.register.load(&Address::of(key.trim_start_matches(PREFIX)))
+                && let Ok(present) = self.registry.load(&Address::of(key.trim_start_matches(PREFIX)))
             {
-                members.entry("person").or_insert(json!(present.holder.id));
+                members.entry("person").or_insert(json!(present.person.id));
             }
         };
         rewrite::<PHONE>(records, &keys, convert).await
@@ -305,10 +305,10 @@ impl People {
         if saved.is_empty() {
             return Ok(0);
         }
-        let (register, feed) = (self.register.clone(), self.calls.clone());
+        let (registry, feed) = (self.registry.clone(), self.calls.clone());
         let planning = run_blocking(move || {
-            let people = Vec::from_iter(saved.into_iter().filter_map(|(at, record)| restored(&register, at, &record)));
-            let mut conversion = Conversion::new(register, feed);
+            let people = Vec::from_iter(saved.into_iter().filter_map(|(at, record)| restored(&registry, at, &record)));
+            let mut conversion = Conversion::new(registry, feed);
             people.iter().for_each(|person| conversion.add(person));
             conversion
         });
@@ -318,16 +318,16 @@ impl People {
     }
 }
 
-/// The person at this address, with those missed calls of a backup whose belongings the restore has admitted or set aside.
-fn restored(register: &Register, address: Address, saved: &Record) -> Option<Person> {
-    let mut old = part_of::<PersonalPhone, OldRecord>(saved).ok()?;
-    let saved = part_of::<PersonalPhone, PersonalPhone>(saved).ok()?;
-    let phone = register.0.load::<PersonalPhone>(&personal_phone::key(address.as_str())).ok()??.value;
+/// The person at this address, with those missed calls of a backup whose preferences the restore has admitted or set aside.
+fn restored(registry: &PersonRegistry, address: Address, saved: &Record) -> Option<Person> {
+    let mut old = part_of::<UserProfile, OldRecord>(saved).ok()?;
+    let saved = part_of::<UserProfile, UserProfile>(saved).ok()?;
+    let phone = registry.0.load::<UserProfile>(&personal_phone::key(address.as_str())).ok()??.value;
     if !phone.clone().admit(&saved) {
-        let mut alone = PersonalPhone::default();
+        let mut alone = UserProfile::default();
         alone.admit(&saved);
-        old = old.into_set_aside(alone.domain_holder()?);
+        old = old.into_set_aside(alone.domain_owner()?);
     }
-    old.holders.set_aside.retain(|one| phone.set_aside().iter().any(|belongings| belongings.id == one.id));
+    old.owners.set_aside.retain(|one| phone.set_aside().iter().any(|preferences| preferences.id == one.id));
     Some(Person { address, phone, old })
 }

@@ -55,7 +55,7 @@ pub(crate) fn keeps_calls_of(records: &Records, address: &Address, person: &Pers
 impl People {
     /// Passes on all kept calls, except those that one of the open `conflicts` concerns.
     pub(super) async fn pass_kept_calls(&self, conflicts: &[IdentityConflict]) -> Result<(), ApiError> {
-        let (records, now_ms) = (self.register.0.clone(), self.clock.now().0);
+        let (records, now_ms) = (self.registry.0.clone(), self.clock.now().0);
         for (record_key, json) in run_blocking(move || all_with_names::<ADDRESS>(&records, PREFIX, &[MEMBER])).await {
             if conflicts.iter().any(|conflict| key(&conflict.address) == record_key) {
                 continue;
@@ -69,7 +69,7 @@ impl People {
 
             let mut remaining = Vec::new();
             for kept in all {
-                let people = people_at(&self.list.in_use().directory, &kept.calls.phone);
+                let people = people_at(&self.list.in_use().user_index, &kept.calls.phone);
                 if !people.is_empty() {
                     self.pass_to_newcomers(&kept, people).await?;
                 } else if now_ms - kept.calls.stay.until_ms < AWAY_MS_MAX || !conflicts.is_empty() {
@@ -90,35 +90,35 @@ impl People {
                 record[MEMBER] = json!(kept);
             }
         };
-        rewrite::<ADDRESS>(&self.register.0, std::slice::from_ref(key), store).await
+        rewrite::<ADDRESS>(&self.registry.0, std::slice::from_ref(key), store).await
     }
 
     /// `people`: all who have the phone now.
     async fn pass_to_newcomers(&self, kept: &KeptCalls, mut people: BTreeSet<Address>) -> Result<(), ApiError> {
-        let own = self.register.address_of(&kept.calls.person);
+        let own = self.registry.address_of(&kept.calls.person);
         if own.as_ref().is_some_and(|own| people.remove(own)) {
-            people.retain(|other| kept.is_watched && !kept.sharers.contains(&self.register.person_at(other)));
+            people.retain(|other| kept.is_watched && !kept.sharers.contains(&self.registry.person_at(other)));
         }
         if people.is_empty() {
             return Ok(());
         }
-        let heirs = Vec::from_iter(people.iter().map(|heir| Owner::Person(self.register.person_at(heir))));
+        let successors = Vec::from_iter(people.iter().map(|successor| Owner::Person(self.registry.person_at(successor))));
         let note = |record: &mut AddressRecord| {
-            let passed = &mut record.holder.disputed.passed;
+            let passed = &mut record.person.disputed.passed;
             if !passed.contains(&kept.calls) {
                 passed.push(kept.calls.clone());
             }
             Ok::<_, !>(())
         };
         people.extend(own);
-        self.register.edit(&Vec::from_iter(people), note).await.map_err(ApiError::failed)?;
+        self.registry.edit(&Vec::from_iter(people), note).await.map_err(ApiError::failed)?;
         self.request_review();
-        self.pass_call_backs(&kept.calls, &heirs).await
+        self.pass_call_backs(&kept.calls, &successors).await
     }
 
-    async fn pass_call_backs(&self, calls: &PassedCalls, heirs: &[Owner]) -> Result<(), ApiError> {
+    async fn pass_call_backs(&self, calls: &PassedCalls, successors: &[Owner]) -> Result<(), ApiError> {
         // The call-back of a whole call has no line, so only the journals show that it was for another phone.
-        let (records, former, passed) = (self.register.0.clone(), Owner::Person(calls.person.clone()), calls.clone());
+        let (records, former, passed) = (self.registry.0.clone(), Owner::Person(calls.person.clone()), calls.clone());
         let owed = run_blocking(move || {
             let mut owed = Vec::from_iter(records.load_all::<CallBack>(CALL_BACKS).flatten());
             owed.retain(|one| one.value.owed_by.contains(&former) && passed.has_time_and_line_of(&one.value.call));
@@ -132,12 +132,12 @@ impl People {
         let pass = |stored: Option<&CallBack>| -> Result<Edit<CallBack>, !> {
             let Some(mut call_back) = stored.cloned() else { return Ok(Edit::Keep) };
             call_back.remove_people(|person| *person == calls.person);
-            call_back.owed_by.retain(|owner| !heirs.contains(owner));
-            call_back.owed_by.extend_from_slice(heirs);
+            call_back.owed_by.retain(|owner| !successors.contains(owner));
+            call_back.owed_by.extend_from_slice(successors);
             Ok(Edit::Put(call_back))
         };
         for stored in owed.await {
-            self.register.0.edit(&stored.key, pass).await.map_err(ApiError::failed)?;
+            self.registry.0.edit(&stored.key, pass).await.map_err(ApiError::failed)?;
         }
         Ok(())
     }

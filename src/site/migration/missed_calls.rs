@@ -30,8 +30,8 @@ pub(super) const NAMES: [&str; 7] =
 pub(super) fn strip_record(record: &mut Value) {
     strip(record, "", &NAMES[..3]);
     strip(record, "/marks", &NAMES[3..]);
-    for belongings in elements(record, "/holders/set_aside") {
-        if let Some(missed) = belongings.get_mut("missed") {
+    for preferences in elements(record, "/holders/set_aside") {
+        if let Some(missed) = preferences.get_mut("missed") {
             *missed = json!([]);
         }
     }
@@ -45,7 +45,8 @@ pub(super) struct OldRecord {
     pub missed: Vec<MissedCall>,
     dismissed: Vec<DismissedCall>,
     marks: OldMarks,
-    pub holders: OldHolders,
+    #[serde(rename = "holders")]
+    pub owners: OldOwners,
 }
 
 #[derive(Default, Deserialize)]
@@ -62,7 +63,7 @@ struct OldMarks {
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-pub(super) struct OldHolders {
+pub(super) struct OldOwners {
     pub set_aside: Vec<SetAside>,
 }
 
@@ -131,13 +132,13 @@ fn is_about(call: &PhoneCall, id: &str, at_ms: u64) -> bool {
 
 impl OldRecord {
     pub fn has_entries(&self) -> bool {
-        !self.missed.is_empty() || self.holders.set_aside.iter().any(|one| one.calls.has_entries())
+        !self.missed.is_empty() || self.owners.set_aside.iter().any(|one| one.calls.has_entries())
     }
 
     /// The record of an address at which these calls wait for this domain account.
     pub fn into_set_aside(self, account: &str) -> Self {
         let set_aside = vec![SetAside { id: account.to_owned(), calls: self }];
-        Self { holders: OldHolders { set_aside }, ..Self::default() }
+        Self { owners: OldOwners { set_aside }, ..Self::default() }
     }
 
     /// The result of an undecided call according to this record. `None`: the record does not mention the call.

@@ -73,7 +73,7 @@ pub(crate) struct Migration {
 }
 
 impl Migration {
-    /// A node that serves alone cannot change the register, so it converts nothing.
+    /// A node that serves alone cannot change the registry, so it converts nothing.
     pub fn new(records: &Records, serves_alone: bool) -> Self {
         Self {
             requests: AtomicU64::new(1),
@@ -107,7 +107,7 @@ impl Migration {
 impl People {
     /// Converts the forms that a review would misread. Call it before each review, with other reviews locked out.
     pub(crate) async fn convert_records(&self) -> Result<(), ApiError> {
-        let (migration, records) = (&self.migration, &self.register.0);
+        let (migration, records) = (&self.migration, &self.registry.0);
         let requests = migration.requests.load(Ordering::Relaxed);
         if migration.converted_requests.load(Ordering::Relaxed) != requests {
             records.store().catch_up().await.map_err(ApiError::failed)?;
@@ -125,11 +125,11 @@ impl People {
     }
 
     async fn convert_all(&self) -> Result<(), ApiError> {
-        let records = &self.register.0;
+        let records = &self.registry.0;
         for _ in 0..ROUNDS_MAX {
             // The calls come first, because their records name people at the addresses that they have now.
             self.convert_missed_calls(!is_marked(records)).await?;
-            self.convert_register().await?;
+            self.convert_registry().await?;
             let mark = |_: Option<&Raw<{ RecordType::MigrationMark as u8 }>>| Ok::<_, !>(Edit::Put(Raw(json!({}))));
             records.edit(MARK, mark).await.map_err(ApiError::failed)?;
             if !self.has_old_members().await {
@@ -140,7 +140,7 @@ impl People {
     }
 
     async fn has_old_members(&self) -> bool {
-        let records = self.register.0.clone();
+        let records = self.registry.0.clone();
         run_blocking(move || !call_backs::old_records(&records).is_empty() || register::has_old_members(&records)).await
     }
 
@@ -154,7 +154,7 @@ impl People {
             return Ok(());
         }
         let _turn = self.answering.lock().await;
-        let finished = as_worker(&self.register.0, Box::pin(self.finish_waiting_forms())).await;
+        let finished = as_worker(&self.registry.0, Box::pin(self.finish_waiting_forms())).await;
         if finished.is_err() {
             is_reviewed.store(true, Ordering::Relaxed);
             return finished;

@@ -22,7 +22,7 @@ fn has_waiting_rows(records: &Records) -> bool {
 
 impl People {
     pub(super) async fn has_waiting_forms(&self) -> bool {
-        let records = self.register.0.clone();
+        let records = self.registry.0.clone();
         run_blocking(move || {
             let found = all_with_names::<ADDRESS>(&records, PREFIX, &[CLOSED, "kept_calls"]);
             let is_waiting = |json: &serde_json::Value| json.get("kept_calls").or(json["holder"].get(CLOSED)).is_some();
@@ -33,7 +33,7 @@ impl People {
 
     /// A page opens last, when its person has lost the calls of a successor.
     pub(super) async fn finish_waiting_forms(&self) -> Result<(), ApiError> {
-        let records = &self.register.0;
+        let records = &self.registry.0;
         if has_waiting_rows(records) {
             self.import_waiting_rows(Vec::new()).await?;
         }

@@ -1,4 +1,4 @@
-//! Removes the marks of the questions of 0.6 and 0.7 from the register, and from the copies that an undo needs.
+//! Removes the marks of the questions of 0.6 and 0.7 from the registry, and from the copies that an undo needs.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -17,7 +17,7 @@ use super::{Raw, all_with_names, elements, is_changed_by, missed_calls, rewrite,
 use crate::people::People;
 use crate::people::machine::{AddressRecord, State};
 use crate::people::moves::{Draft, address_of};
-use crate::people::register::{PREFIX, Register, key};
+use crate::people::register::{PREFIX, PersonRegistry, key};
 use crate::people::review::{AddressRecords, Outdated, commits};
 
 pub(super) const ADDRESS: u8 = AddressRecord::KIND;
@@ -47,13 +47,14 @@ pub(super) fn has_old_members(records: &Records) -> bool {
 #[derive(Default, Deserialize)]
 #[serde(default)]
 struct OldRecord {
-    holder: OldHolder,
+    #[serde(rename = "holder")]
+    person: OldPerson,
     kept_calls: Vec<KeptCalls>,
 }
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-struct OldHolder {
+struct OldPerson {
     /// The people who may be this one, according to version 0.6.
     candidates: Vec<PersonId>,
     /// A question has asked whether the rows are those of several people.
@@ -104,14 +105,14 @@ impl ConvertedRecord {
 
     fn from_json(json: &Value, now_ms: u64) -> Option<Self> {
         let mut record = AddressRecord::deserialize(json).ok()?;
-        let OldRecord { holder: old, mut kept_calls } = OldRecord::deserialize(json).ok()?;
-        let holder = &mut record.holder;
+        let OldRecord { person: old, mut kept_calls } = OldRecord::deserialize(json).ok()?;
+        let person = &mut record.person;
         // The week of a missing person did not pass during a question.
-        if holder.left_ms.is_some() && (holder.closed_since_ms.is_some() || !old.candidates.is_empty()) {
-            holder.left_ms = Some(now_ms);
+        if person.left_ms.is_some() && (person.closed_since_ms.is_some() || !old.candidates.is_empty()) {
+            person.left_ms = Some(now_ms);
         }
-        if old.is_contested && holder.describe().has_several_people() {
-            holder.disputed.withhold_calls_of(holder.id.clone(), now_ms);
+        if old.is_contested && person.describe().has_several_people() {
+            person.disputed.withhold_calls_of(person.id.clone(), now_ms);
         }
         for kept in &mut kept_calls {
             kept.sharers.extend(old.guard.phones.iter().flat_map(|phone| phone.sharers.clone()));
@@ -128,7 +129,7 @@ fn convert_answer(answer: &mut Value, now_ms: u64) {
     if let Some(json) = answer.get_mut("record").filter(|json| needs_conversion(json))
         && let Some(ConvertedRecord { mut record, .. }) = ConvertedRecord::from_json(json, now_ms)
     {
-        record.holder.closed_since_ms = None;
+        record.person.closed_since_ms = None;
         *json = json!(record);
     }
 }
@@ -139,7 +140,7 @@ fn old_answers(records: &Records) -> Vec<Arc<str>> {
     found.filter(|(_, answer)| is_changed_by(answer, |answer| convert_answer(answer, 0))).map(|(key, _)| key).collect()
 }
 
-/// The changes of the register.
+/// The changes of the registry.
 #[derive(Default)]
 struct Conversion {
     before: AddressRecords,
@@ -151,13 +152,13 @@ struct Conversion {
 }
 
 impl Conversion {
-    fn find(register: &Register, now_ms: u64) -> Self {
-        let mut old = all_with_names::<ADDRESS>(&register.0, PREFIX, &NAMES);
+    fn find(registry: &PersonRegistry, now_ms: u64) -> Self {
+        let mut old = all_with_names::<ADDRESS>(&registry.0, PREFIX, &NAMES);
         old.retain(|(_, json)| needs_conversion(json));
         if old.is_empty() {
             return Self::default();
         }
-        let mut before = AddressRecords::from_iter(register.all().map(|record| (record.address.clone(), record)));
+        let mut before = AddressRecords::from_iter(registry.all().map(|record| (record.address.clone(), record)));
         let mut draft = Draft { records: before.clone(), linked: Vec::new(), now_ms };
         let (mut kept_calls, mut candidates) = (BTreeMap::new(), Vec::new());
         for converted in old.iter().filter_map(|(_, json)| ConvertedRecord::from_json(json, now_ms)) {
@@ -171,7 +172,7 @@ impl Conversion {
         let Draft { records: mut next, linked, .. } = draft;
         next.retain(|address, record| {
             let known = before.entry(address.clone()).or_insert(AddressRecord::first(address.clone(), State::Vacant));
-            (known != record || kept_calls.contains_key(address)) && register.load(address).is_ok()
+            (known != record || kept_calls.contains_key(address)) && registry.load(address).is_ok()
         });
         Self { before, next, kept_calls, linked }
     }
@@ -197,7 +198,7 @@ fn join_candidates(draft: &mut Draft, candidates: Vec<(Address, PersonId)>) {
     let mut claims: BTreeMap<Address, usize> = BTreeMap::new();
     for (address, candidate) in candidates {
         let Some(other) = address_of(&draft.records, &candidate) else { continue };
-        let (person, candidate) = (&draft.records[&address].holder, &draft.records[&other].holder);
+        let (person, candidate) = (&draft.records[&address].person, &draft.records[&other].person);
         let is_same = person.describe().shared_key(&candidate.describe()).is_some();
         if is_same && person.state == State::Away && candidate.state == State::Listed {
             *claims.entry(address.clone()).or_default() += 1;
@@ -209,7 +210,7 @@ fn join_candidates(draft: &mut Draft, candidates: Vec<(Address, PersonId)>) {
     draft.linked.extend(pairs.iter().cloned());
     for (address, other) in pairs {
         if claims[&address] == 1 && claims[&other] == 1 {
-            draft.holder(&other).state = State::Unchecked;
+            draft.person_mut(&other).state = State::Unchecked;
             draft.move_person(&address, &other);
         }
     }
@@ -217,17 +218,17 @@ fn join_candidates(draft: &mut Draft, candidates: Vec<(Address, PersonId)>) {
 
 impl People {
     /// The next review moves the accounts and records of joined people.
-    pub(super) async fn convert_register(&self) -> Result<(), ApiError> {
-        let (register, now_ms) = (self.register.clone(), self.clock.now().0);
-        let finding = run_blocking(move || (Conversion::find(&register, now_ms), old_answers(&register.0)));
+    pub(super) async fn convert_registry(&self) -> Result<(), ApiError> {
+        let (registry, now_ms) = (self.registry.clone(), self.clock.now().0);
+        let finding = run_blocking(move || (Conversion::find(&registry, now_ms), old_answers(&registry.0)));
         let (conversion, answers) = finding.await;
 
         self.name_people_in_records(&conversion.before, &conversion.next).await?;
         for addresses in commits(conversion.next.keys().cloned(), conversion.linked.clone()) {
             let by_key = BTreeMap::from_iter(addresses.into_iter().map(|address| (key(&address), address)));
             let decide = |key: &str, stored: Option<&Raw<ADDRESS>>| conversion.decide(&by_key[key], stored);
-            self.register.0.edit_all(&Vec::from_iter(by_key.keys().cloned()), decide).await.map_err(ApiError::failed)?;
+            self.registry.0.edit_all(&Vec::from_iter(by_key.keys().cloned()), decide).await.map_err(ApiError::failed)?;
         }
-        rewrite::<ANSWERED>(&self.register.0, &answers, |_, answer| convert_answer(answer, now_ms)).await
+        rewrite::<ANSWERED>(&self.registry.0, &answers, |_, answer| convert_answer(answer, now_ms)).await
     }
 }

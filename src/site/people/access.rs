@@ -9,14 +9,14 @@ use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_proto::machine::api_token::{ApiToken, TokenScope};
 use lyncpin_proto::machine::person_id::Address;
-use lyncpin_proto::machine::personal_phone::{PersonalPhone, PhoneAccount};
+use lyncpin_proto::machine::personal_phone::{UserProfile, PhoneAccount};
 use lyncpin_proto::text::plural::counted;
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::People;
 use super::binding::right_of;
-use super::machine::{AddressRecord, Holder};
+use super::machine::{AddressRecord, RegisteredPerson};
 use super::review::phone_records;
 use crate::accounts::account_book::{AccountBook, SignIn};
 use crate::accounts::phone_access::PhoneAccess;
@@ -118,9 +118,9 @@ pub(crate) async fn end_admin_sign_ins(
 }
 
 impl People {
-    pub(crate) fn record_at(&self, address: &Address) -> Result<PersonalPhone, ApiError> {
-        let stored = self.register.0.load::<PersonalPhone>(&key(address.as_str())).map_err(ApiError::failed)?;
-        Ok(self.register.own_record(address, stored.map(|stored| stored.value).unwrap_or_default()))
+    pub(crate) fn record_at(&self, address: &Address) -> Result<UserProfile, ApiError> {
+        let stored = self.registry.0.load::<UserProfile>(&key(address.as_str())).map_err(ApiError::failed)?;
+        Ok(self.registry.own_record(address, stored.map(|stored| stored.value).unwrap_or_default()))
     }
 
     /// While the phone page is off, its sign-ins and tokens give no access.
@@ -132,17 +132,17 @@ impl People {
             let first = AdminAccessView { name: name.clone(), role, proof, sign_ins: 0 };
             admin_page.entry((name, proof, role)).or_insert(first).sign_ins += 1;
         }
-        let (register, list, has_page) = (self.register.clone(), self.list.clone(), self.page_url.is_some());
+        let (registry, list, has_page) = (self.registry.clone(), self.list.clone(), self.page_url.is_some());
         let mut phone_page: Vec<PhoneAccessView> = run_blocking(move || {
             if !has_page {
                 return Vec::new();
             }
             let (names, in_use, sign_on) = (list.phone_book(), list.in_use(), sign_on.as_deref());
             let mut views = Vec::new();
-            for (address, phone) in phone_records(&register) {
+            for (address, phone) in phone_records(&registry) {
                 let user = address.sip();
-                let phone = register.own_record(&address, phone);
-                let person = register.status(&in_use.directory, &address);
+                let phone = registry.own_record(&address, phone);
+                let person = registry.status(&in_use.user_index, &address);
                 let access = PhoneAccess { users: &list, sign_on, person, book: &book, user: &user, phone: &phone };
                 let (sign_ins, tokens) = (access.sign_ins(now_ms()).count(), access.tokens().count());
                 if sign_ins + tokens > 0 {
@@ -162,8 +162,8 @@ impl People {
     /// Recognises the sign-ins to the admin page of the person at this address.
     fn is_own_sign_in(&self, address: &Address) -> Result<impl Fn(&SignIn) -> bool + Send, ApiError> {
         let book = self.accounts.load()?;
-        let Holder { marks, subject, binding, .. } = self.register.address_record(address).holder;
-        let domains = [marks.domain, self.record_at(address)?.domain_holder().map(str::to_owned)];
+        let RegisteredPerson { marks, subject, binding, .. } = self.registry.address_record(address).person;
+        let domains = [marks.domain, self.record_at(address)?.domain_owner().map(str::to_owned)];
         let names = [Some(address.as_str().to_owned()), binding.map(|binding| binding.name)];
         Ok(move |sign_in: &SignIn| {
             if let Some(provided) = &sign_in.provided
@@ -187,13 +187,13 @@ impl People {
     }
 
     pub(super) fn access(&self, sign_on: Option<&SignOn>, address: &Address) -> Result<AccessView, ApiError> {
-        let AddressRecord { holder, barred_subjects, .. } = self.register.address_record(address);
+        let AddressRecord { person: registered, barred_subjects, .. } = self.registry.address_record(address);
         let phone = self.record_at(address)?;
         let book = self.accounts.load()?;
         let is_own = self.is_own_sign_in(address)?;
 
         let user = address.sip();
-        let person = self.register.status(&self.list.in_use().directory, address);
+        let person = self.registry.status(&self.list.in_use().user_index, address);
         let access = PhoneAccess { users: &self.list, sign_on, person, book: &book, user: &user, phone: &phone };
         let access = self.page_url.is_some().then_some(access);
 
@@ -218,11 +218,11 @@ impl People {
             tokens.push(PersonTokenView { name: name.clone(), scope: *scope, created_ms: *created_ms });
         }
         Ok(AccessView {
-            id: holder.id.to_string(),
+            id: registered.id.to_string(),
             sign_ins,
             tokens,
             is_invited: self.invitation_at(address).is_some(),
-            is_bound: holder.subject.is_some() || !barred_subjects.is_empty(),
+            is_bound: registered.subject.is_some() || !barred_subjects.is_empty(),
         })
     }
 
@@ -240,15 +240,15 @@ impl People {
     /// includes an account of the admin page with this name.
     pub(super) async fn unbind(&self, address: Address) -> Result<(), ApiError> {
         self.prepare_change().await?;
-        let AddressRecord { holder, barred_subjects, .. } = self.register.address_record(&address);
+        let AddressRecord { person, barred_subjects, .. } = self.registry.address_record(&address);
         self.end_provided_access(&address).await?;
         let book = self.accounts.load()?;
         let of_admin_page = book.bindings.iter().filter(|one| one.name == address.as_str());
         let mut subjects: Vec<String> = of_admin_page.map(|one| one.subject.clone()).collect();
-        subjects.extend(holder.subject.into_iter().chain(barred_subjects));
+        subjects.extend(person.subject.into_iter().chain(barred_subjects));
         for subject in &subjects {
-            self.register.0.note_removed(&[right_of(subject)], now_ms()).await.map_err(ApiError::failed)?;
-            for named in self.register.naming(subject).await {
+            self.registry.0.note_removed(&[right_of(subject)], now_ms()).await.map_err(ApiError::failed)?;
+            for named in self.registry.naming(subject).await {
                 self.change_address_record(&named.address, |address_record| address_record.forget(subject)).await?;
             }
         }
@@ -271,14 +271,14 @@ impl People {
         is_meant: fn(&PhoneAccount) -> bool,
         comeback: Comeback,
     ) -> Result<(), ApiError> {
-        let ends = |token: &ApiToken| token.holder.as_ref().is_none_or(|holder| is_meant(&holder.account));
+        let ends = |token: &ApiToken| token.owner.as_ref().is_none_or(|owner| is_meant(&owner.account));
         let mut rights = Vec::new();
         for address in addresses {
             rights.extend(self.record_at(address)?.tokens.all.iter().filter(|one| ends(one)).map(ApiToken::right));
         }
         if !rights.is_empty() {
             // A removal is noted before it is made, so that no restore undoes it.
-            self.register.0.note_removed(&rights, now_ms()).await.map_err(ApiError::failed)?;
+            self.registry.0.note_removed(&rights, now_ms()).await.map_err(ApiError::failed)?;
         }
         self.change_records(addresses, |_, phone| {
             match comeback {
@@ -297,13 +297,13 @@ impl People {
         change: impl Fn(&mut AddressRecord),
     ) -> Result<(), ApiError> {
         self.prepare_change().await?;
-        if self.register.0.store().read(&super::register::key(address)).is_none() {
+        if self.registry.0.store().read(&super::register::key(address)).is_none() {
             return Ok(());
         }
         let change = |address_record: &mut AddressRecord| {
             change(address_record);
             Ok::<_, !>(())
         };
-        self.register.edit(std::slice::from_ref(address), change).await.map_err(ApiError::failed)
+        self.registry.edit(std::slice::from_ref(address), change).await.map_err(ApiError::failed)
     }
 }

@@ -6,7 +6,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::machine::{AddressRecord, Holder};
+use super::machine::{AddressRecord, RegisteredPerson};
 use lyncpin_proto::machine::person_id::Address;
 
 /// The facts of an account's last sign-in.
@@ -43,7 +43,7 @@ impl Binding {
     }
 }
 
-impl Holder {
+impl RegisteredPerson {
     /// The subject and the facts with which it is barred after this person has left.
     pub(super) fn bar(&self, address: &Address) -> Option<(String, Binding)> {
         let mut binding = self.binding.clone().unwrap_or_else(|| Binding::of_older(address, ""));
@@ -54,7 +54,7 @@ impl Holder {
 
 impl AddressRecord {
     pub(crate) fn is_bound_to(&self, subject: &str) -> bool {
-        self.holder.subject.as_deref() == Some(subject)
+        self.person.subject.as_deref() == Some(subject)
     }
 
     pub(crate) fn bars(&self, subject: &str) -> bool {
@@ -71,7 +71,7 @@ impl AddressRecord {
     /// Removes the binding and the bar of this account.
     pub(crate) fn forget(&mut self, subject: &str) {
         if self.is_bound_to(subject) {
-            (self.holder.subject, self.holder.binding) = (None, None);
+            (self.person.subject, self.person.binding) = (None, None);
         }
         self.barred_subjects.retain(|barred| barred != subject);
         self.barred_bindings.remove(subject);
@@ -83,9 +83,9 @@ impl Claimant {
     /// records that name the account, except that of a listed person.
     pub fn is_barred<'r>(&self, mut former: impl Iterator<Item = &'r AddressRecord>) -> bool {
         let is_barred_by = |record: &AddressRecord| {
-            let bound = record.holder.bar(&record.address).filter(|(subject, _)| *subject == self.subject);
+            let bound = record.person.bar(&record.address).filter(|(subject, _)| *subject == self.subject);
             let has_had_address = record.address == self.address
-                || (bound.is_some() && record.holder.former.iter().any(|stay| stay.address == self.address));
+                || (bound.is_some() && record.person.former.iter().any(|stay| stay.address == self.address));
             let past = bound.map(|(_, binding)| binding).or_else(|| record.barred_bindings.get(&self.subject).cloned());
             let past = past.unwrap_or_else(|| Binding { name: record.address.as_str().into(), ..Binding::default() });
             let has_same_domain_account = past.domain.is_some() && past.domain == self.binding.domain;
@@ -95,13 +95,13 @@ impl Claimant {
     }
 
     /// Whether the person is bound to another account of the same provider.
-    pub fn has_rival(&self, holder: &Holder) -> bool {
-        holder.subject.as_ref().is_some_and(|subject| *subject != self.subject)
-            && holder.binding.as_ref().is_none_or(|binding| binding.registration == self.binding.registration)
+    pub fn has_rival(&self, person: &RegisteredPerson) -> bool {
+        person.subject.as_ref().is_some_and(|subject| *subject != self.subject)
+            && person.binding.as_ref().is_none_or(|binding| binding.registration == self.binding.registration)
     }
 
     /// Whether Active Directory shows that the rival's binding is wrong.
-    pub fn displaces(&self, rival: &Holder) -> bool {
+    pub fn displaces(&self, rival: &RegisteredPerson) -> bool {
         let is_unproved = |binding: &Binding| binding.domain.is_none() && binding.name != self.binding.name;
         self.has_sid || (self.binding.domain.is_some() && rival.binding.as_ref().is_some_and(is_unproved))
     }

@@ -1,4 +1,4 @@
-//! Notices that a whole column of keys has changed in the users file, of whose people the register knows only a few.
+//! Notices that a whole column of keys has changed in the users file, of whose people the registry knows only a few.
 //!
 //! A value counts as replaced if it has gone and another one has come. Rows that are only added or only removed do not count.
 

@@ -9,17 +9,17 @@ use lyncpin_admin::{ApiError, Role};
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_proto::machine::access::{AccountStatus, Action, Credential, Denial, PersonStatus, decide};
-use lyncpin_proto::machine::directory::Directory;
+use lyncpin_proto::machine::directory::UserIndex;
 use lyncpin_proto::machine::person_id::Address;
 use tracing::info;
 
 use super::People;
 use super::access::{Comeback, end_admin_sign_ins};
-use super::machine::{Holder, State};
-use super::register::Register;
+use super::machine::{RegisteredPerson, State};
+use super::register::PersonRegistry;
 use crate::accounts::account_book::{Account, AccountBook, SignIn};
 
-impl Holder {
+impl RegisteredPerson {
     fn status(&self, in_list: PersonStatus) -> PersonStatus {
         // A row has returned, and no review has decided yet whose it is.
         let is_undecided = self.left_ms.is_some() && in_list != PersonStatus::Missing;
@@ -27,16 +27,16 @@ impl Holder {
     }
 }
 
-impl Register {
+impl PersonRegistry {
     /// The status of the person who has this address now.
-    pub(crate) fn status(&self, list: &Directory, address: &Address) -> PersonStatus {
-        self.address_record(address).holder.status(PersonStatus::in_list(list, address.as_str()))
+    pub(crate) fn status(&self, list: &UserIndex, address: &Address) -> PersonStatus {
+        self.address_record(address).person.status(PersonStatus::in_list(list, address.as_str()))
     }
 
     /// Whether the last person at this address has left it, and no other one has come.
     pub fn has_left(&self, address: &Address) -> bool {
         let record = self.address_record(address);
-        let Holder { state, left_ms, disputed, .. } = &record.holder;
+        let RegisteredPerson { state, left_ms, disputed, .. } = &record.person;
         left_ms.is_some()
             || disputed.has_left()
             || (*state == State::Vacant && !record.is_first() && record.moved.is_empty())
@@ -48,16 +48,16 @@ impl People {
     pub fn person_of_account(&self, book: &AccountBook, account: &Account) -> Option<PersonStatus> {
         let address = match book.person_of(&account.name) {
             None => Address::of(account.user.as_deref()?),
-            Some(person) => match self.register.address_of(person) {
+            Some(person) => match self.registry.address_of(person) {
                 Some(address) => address,
-                None if self.register.is_untraceable(person) => return Some(PersonStatus::InDoubt),
+                None if self.registry.is_untraceable(person) => return Some(PersonStatus::InDoubt),
                 None => return Some(PersonStatus::Removed),
             },
         };
-        let holder = self.register.address_record(&address).holder;
-        match holder.status(PersonStatus::in_list(&self.list.in_use().directory, address.as_str())) {
+        let registered = self.registry.address_record(&address).person;
+        match registered.status(PersonStatus::in_list(&self.list.in_use().user_index, address.as_str())) {
             // An account may be added before its person, or be restored before the person's source is set up.
-            PersonStatus::Missing if holder.left_ms.is_none() => None,
+            PersonStatus::Missing if registered.left_ms.is_none() => None,
             status => Some(status),
         }
     }
@@ -73,21 +73,21 @@ impl People {
     ///
     /// `is_new_list`: a block counts only then, because a list that this node has reviewed before may be outdated.
     pub(super) async fn end_withdrawn_access(&self, is_new_list: bool) -> Result<(), ApiError> {
-        let stakes = self.last_review.lock().stakes.clone();
-        let (register, list, file) = (self.register.clone(), self.list.clone(), self.file.clone());
+        let page_users = self.last_review.lock().page_users.clone();
+        let (registry, list, file) = (self.registry.clone(), self.list.clone(), self.file.clone());
         let withdrawn = run_blocking(move || {
             let (in_use, leavers) = (list.in_use(), LazyCell::new(|| list.leavers()));
-            let is_withdrawn = |address: &&Address| match PersonStatus::in_list(&in_use.directory, address.as_str()) {
+            let is_withdrawn = |address: &&Address| match PersonStatus::in_list(&in_use.user_index, address.as_str()) {
                 PersonStatus::Blocked => {
-                    is_new_list && register.status(&in_use.directory, address) == PersonStatus::Blocked
+                    is_new_list && registry.status(&in_use.user_index, address) == PersonStatus::Blocked
                 }
                 PersonStatus::Missing => {
-                    let Holder { left_ms, description, .. } = register.address_record(address).holder;
+                    let RegisteredPerson { left_ms, description, .. } = registry.address_record(address).person;
                     left_ms.and(description).is_some_and(|rows| leavers.has(&rows) || file.has_leaver(&rows))
                 }
                 _ => false,
             };
-            Vec::from_iter(stakes.0.iter().filter(is_withdrawn).cloned())
+            Vec::from_iter(page_users.0.iter().filter(is_withdrawn).cloned())
         });
         let mut with_access = Vec::new();
         for address in withdrawn.await {
@@ -129,9 +129,9 @@ impl People {
     }
 
     pub(super) async fn end_invitation(&self, address: &Address) -> Result<(), ApiError> {
-        if self.register.address_record(address).holder.invitation.is_none() {
+        if self.registry.address_record(address).person.invitation.is_none() {
             return Ok(());
         }
-        self.change_address_record(address, |record| record.holder.invitation = None).await
+        self.change_address_record(address, |record| record.person.invitation = None).await
     }
 }

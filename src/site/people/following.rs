@@ -1,4 +1,4 @@
-//! Passes the register's people and the rows of all sources through [`compare`], and applies the results to the register.
+//! Passes the registry's people and the rows of all sources through [`compare`], and applies the results to the registry.
 //!
 //! | result | the person |
 //! |---|---|
@@ -19,7 +19,7 @@ use lyncpin_users::waiting::Mask;
 use tracing::warn;
 
 use super::listing::Listing;
-use super::machine::{AWAY_MS_MAX, AddressRecord, Holder, State};
+use super::machine::{AWAY_MS_MAX, AddressRecord, RegisteredPerson, State};
 use super::moves::{Decision, Draft};
 use super::questions::candidate_addresses;
 use super::review::Context;
@@ -44,7 +44,7 @@ pub(super) fn follow(
         let (user, rows) = (rows[*first].address.as_str(), misplaced.len());
         warn!(user, rows, "employee ids have slipped into other people's rows, and are ignored; correct that column");
     }
-    let listed_count = draft.records.values().filter(|record| record.holder.state == State::Listed).count();
+    let listed_count = draft.records.values().filter(|record| record.person.state == State::Listed).count();
     let extent = Extent { people_count: listed_count.max(context.file.people_count), ..context.file };
     let mut comparison = compare(&people, &rows, extent);
     comparison.conflicts.retain(|_, conflict| conflict.is_held_back);
@@ -53,7 +53,7 @@ pub(super) fn follow(
     for (at, (Person { address, .. }, result)) in people.iter().zip(&comparison.results).enumerate() {
         let is_taken = listing.rows.contains_key(address);
         if let Some(conflict) = comparison.conflicts.get_mut(&at) {
-            let_rows_wait(conflict, &listing, draft.holder(address));
+            let_rows_wait(conflict, &listing, draft.person_mut(address));
             continue;
         }
         match result {
@@ -61,7 +61,7 @@ pub(super) fn follow(
             MatchResult::Same(own) => moves.push((draft.mark_missing(address, is_taken), &rows[own[0]].address)),
             _ => {
                 // A restored person's source may not be set up yet.
-                let awaits_source = draft.holder(address).state == State::Restored && !is_taken;
+                let awaits_source = draft.person_mut(address).state == State::Restored && !is_taken;
                 if !awaits_source {
                     draft.mark_missing(address, is_taken);
                 }
@@ -100,7 +100,7 @@ fn unsettled_rows(listing: &Listing, people: &[Person], settled: &BTreeSet<Addre
     rows
 }
 
-/// Stores the rows at each address of the register with its holder, unless they wait for an answer.
+/// Stores the rows at each address of the registry with its holder, unless they wait for an answer.
 fn note_listed_rows(listing: &Listing, conflicts: &[IdentityConflict], draft: &mut Draft) {
     let waiting: BTreeSet<&Address> = candidate_addresses(conflicts).collect();
     for (address, listed) in &listing.rows {
@@ -122,10 +122,10 @@ fn find_changes(
     let mut people = Vec::new();
     let mut settled = BTreeSet::new();
     let mut ended = Vec::new();
-    for record in draft.records.values().filter(|record| record.holder.state != State::Vacant) {
-        let AddressRecord { address, holder, .. } = record;
+    for record in draft.records.values().filter(|record| record.person.state != State::Vacant) {
+        let AddressRecord { address, person, .. } = record;
         let here = listing.rows.get(address);
-        let has_expired = holder.left_ms.is_some_and(|left_ms| draft.now_ms.saturating_sub(left_ms) > AWAY_MS_MAX);
+        let has_expired = person.left_ms.is_some_and(|left_ms| draft.now_ms.saturating_sub(left_ms) > AWAY_MS_MAX);
         if has_expired || listing.shows_end_of(record) {
             ended.push(address.clone());
             continue;
@@ -133,23 +133,23 @@ fn find_changes(
 
         let mut identified_at = listing.identify(record, &draft.records).cloned();
         let mut answer = None;
-        match decisions.get(&holder.id) {
+        match decisions.get(&person.id) {
             Some(Decision::IsAt(other)) => identified_at = Some(other.clone()),
             Some(Decision::IsNoneOf(_)) => answer = Some(Answer::Colleague),
             _ => {}
         }
 
-        let stays = match (here, &identified_at, &holder.description) {
+        let stays = match (here, &identified_at, &person.description) {
             (None, ..) => false,
             (Some(_), Some(other), _) => other == address,
             (Some(here), None, Some(before)) => {
-                *before == here.description.clone().or_names_of(before) || holder.state == State::Unchecked
+                *before == here.description.clone().or_names_of(before) || person.state == State::Unchecked
             }
-            (Some(here), None, None) => holder.has_rows(&here.marks),
+            (Some(here), None, None) => person.has_rows(&here.marks),
         };
         if stays {
             // A person from another address may turn out to have the rows of an unchecked holder.
-            if holder.state != State::Unchecked {
+            if person.state != State::Unchecked {
                 settled.insert(address.clone());
             }
             continue;
@@ -157,15 +157,15 @@ fn find_changes(
 
         // An entered row cannot be masked.
         let can_wait =
-            here.is_none_or(|here| here.marks.entries.is_empty()) && !former_rows(address, holder).is_empty();
+            here.is_none_or(|here| here.marks.entries.is_empty()) && !former_rows(address, person).is_empty();
         people.push(Person {
             address: address.clone(),
-            description: holder.describe(),
-            has_domain_account: holder.marks.domain.is_some(),
+            description: person.describe(),
+            has_domain_account: person.marks.domain.is_some(),
             identified_at,
-            stake: context.stakes.get(record),
+            inherited_data: context.page_users.get(record),
             without_row: if can_wait { WithoutRow::Leaves } else { WithoutRow::CannotWait },
-            colleagues: draft.colleagues_of(holder),
+            colleagues: draft.colleagues_of(person),
             answer,
             conflict_kind: context.conflict_kinds.get(address).copied(),
         });
@@ -177,26 +177,26 @@ fn find_changes(
 }
 
 /// The rows that a listed person had in the users file.
-fn former_rows(address: &Address, holder: &Holder) -> Vec<ListedUser> {
-    if holder.state == State::Away {
+fn former_rows(address: &Address, person: &RegisteredPerson) -> Vec<ListedUser> {
+    if person.state == State::Away {
         return Vec::new();
     }
-    let own = holder.describe();
-    let mut rows = holder.file_rows.clone();
+    let own = person.describe();
+    let mut rows = person.file_rows.clone();
     // The stored rows may be those of an earlier holder.
     rows.retain(|row| Address::of(&row.appearance.sip) == *address && own.is_repeated_by(&Description::from(row)));
     rows
 }
 
 /// Masks the candidates' rows, and keeps the person's former ones in the list.
-fn let_rows_wait(conflict: &mut IdentityConflict, listing: &Listing, holder: &Holder) {
-    conflict.rows.kept = former_rows(&conflict.address, holder);
+fn let_rows_wait(conflict: &mut IdentityConflict, listing: &Listing, person: &RegisteredPerson) {
+    conflict.rows.kept = former_rows(&conflict.address, person);
     for (other, _) in &conflict.candidates {
         let marks = &listing.rows[other].marks;
         if marks.in_file.is_some() {
             conflict.rows.hidden.push((Source::File, other.clone()));
         }
-        if marks.domain.is_some() && marks.domain != holder.marks.domain {
+        if marks.domain.is_some() && marks.domain != person.marks.domain {
             conflict.rows.hidden.push((Source::ActiveDirectory, other.clone()));
         }
     }

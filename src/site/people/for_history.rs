@@ -9,10 +9,10 @@ use lyncpin_users::identity::Description;
 
 use super::machine::State;
 use super::moves::parking_address;
-use super::register::Register;
+use super::register::PersonRegistry;
 
 pub(super) struct PeopleForHistory {
-    pub register: Register,
+    pub registry: PersonRegistry,
     pub list: Arc<UserList>,
 }
 
@@ -29,15 +29,15 @@ impl People for PeopleForHistory {
         let address = Address::of(user);
         let book = self.list.phone_book_at_hand();
         let mut tenures = Vec::new();
-        for place in self.register.places(&address) {
-            let holder = self.register.address_record(&place).holder;
-            let has_no_person = holder.state == State::Vacant && holder.id.generation > 0;
-            if has_no_person || place == parking_address(&holder.id) {
+        for place in self.registry.places(&address) {
+            let person = self.registry.address_record(&place).person;
+            let has_no_person = person.state == State::Vacant && person.id.generation > 0;
+            if has_no_person || place == parking_address(&person.id) {
                 continue;
             }
             let user = place.sip();
             let name = book.name_of(&user).unwrap_or_default();
-            tenures.extend(holder.stays(&place).filter(|stay| stay.address == address).map(|stay| Tenure {
+            tenures.extend(person.stays(&place).filter(|stay| stay.address == address).map(|stay| Tenure {
                 period_ms: stay.from_ms..stay.until_ms,
                 user: user.clone(),
                 name: name.to_owned(),

@@ -8,7 +8,7 @@ use lyncpin_admin::auth::identity::Identity;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_proto::machine::directory::user_hash;
 use lyncpin_proto::machine::person_id::Address;
-use lyncpin_users::identity::{Answer, EntryChange, PeopleRegister, IdentityConflict};
+use lyncpin_users::identity::{Answer, EntryChange, RegistryAccess, IdentityConflict};
 use lyncpin_users::routes::import::{Plan, PresentList};
 use lyncpin_users::{api_error, source_rows, waiting};
 
@@ -17,7 +17,7 @@ use super::machine::State;
 use super::moves::Decision;
 use crate::migration::held_import;
 
-impl PeopleRegister for People {
+impl RegistryAccess for People {
     fn update(&self) -> BoxFuture<'_, Result<(), ApiError>> {
         Box::pin(self.review())
     }
@@ -33,9 +33,9 @@ impl PeopleRegister for People {
     }
 
     fn present_list(&self) -> PresentList {
-        let (register, stakes) = (self.register.clone(), self.last_review.lock().stakes.clone());
-        let stake_at = Box::new(move |address: &Address| stakes.get(&register.address_record(address)));
-        PresentList { stored: self.list.clone(), stake_at }
+        let (registry, page_users) = (self.registry.clone(), self.last_review.lock().page_users.clone());
+        let inherited_data_at = Box::new(move |address: &Address| page_users.get(&registry.address_record(address)));
+        PresentList { stored: self.list.clone(), inherited_data_at }
     }
 
     fn change_entry<'a>(&'a self, removed: Option<&'a str>, change: EntryChange<'a>) -> EntryChange<'a> {
@@ -46,7 +46,7 @@ impl PeopleRegister for People {
     }
 
     fn person_id(&self, address: &Address) -> Option<String> {
-        Some(self.register.address_record(address).present_person()?.to_string())
+        Some(self.registry.address_record(address).present_person()?.to_string())
     }
 
     fn account_names(&self, users: &BTreeSet<u64>) -> Vec<String> {
@@ -66,7 +66,7 @@ impl PeopleRegister for People {
 
 impl People {
     async fn import_conflicts(&self) -> Vec<IdentityConflict> {
-        let records = self.register.0.clone();
+        let records = self.registry.0.clone();
         run_blocking(move || waiting::conflicts(&records).into_iter().filter(IdentityConflict::is_of_import).collect()).await
     }
 
@@ -78,7 +78,7 @@ impl People {
             outdated.retain(|one| people.contains(&one.address) || plan.identities.moves.contains_key(&one.address));
         }
         self.write_plan(plan, &outdated).await?;
-        held_import::remove(&self.register.0).await
+        held_import::remove(&self.registry.0).await
     }
 
     /// Imports the rows of the answered questions, and those that are not held back.
@@ -86,7 +86,7 @@ impl People {
         let mut stored = self.import_conflicts().await;
         let is_release = !answered.is_empty();
         stored.retain(|conflict| is_release || !conflict.is_held_back);
-        let (conflicts, records) = (stored.clone(), self.register.0.clone());
+        let (conflicts, records) = (stored.clone(), self.registry.0.clone());
         let present = self.present_list();
         let planning = run_blocking(move || {
             let whole_file = if is_release { held_import::read(&records) } else { None };
@@ -94,7 +94,7 @@ impl People {
         });
         self.write_plan(planning.await, &stored).await?;
         if is_release {
-            held_import::remove(&self.register.0).await?;
+            held_import::remove(&self.registry.0).await?;
         }
         Ok(())
     }
@@ -106,17 +106,17 @@ impl People {
         let mut leavers = BTreeMap::new();
         let mut others = BTreeMap::new();
         for (address, namesakes) in identities.namesakes {
-            leavers.insert(self.register.person_at(&address), Decision::IsNoneOf(namesakes));
+            leavers.insert(self.registry.person_at(&address), Decision::IsNoneOf(namesakes));
         }
         for (address, answer) in identities.decisions {
-            let holder = self.register.address_record(&address).holder;
-            if holder.state == State::Vacant {
+            let person = self.registry.address_record(&address).person;
+            if person.state == State::Vacant {
                 continue;
             }
             match answer {
-                Answer::Successor => leavers.insert(holder.id, Decision::HasLeft),
-                Answer::Same(to) => others.insert(holder.id, Decision::IsAt(to)),
-                Answer::Colleague => others.insert(holder.id, Decision::IsNoneOf(Vec::new())),
+                Answer::Successor => leavers.insert(person.id, Decision::HasLeft),
+                Answer::Same(to) => others.insert(person.id, Decision::IsAt(to)),
+                Answer::Colleague => others.insert(person.id, Decision::IsNoneOf(Vec::new())),
             };
         }
 

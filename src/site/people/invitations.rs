@@ -59,7 +59,7 @@ impl People {
         self.prepare_change().await?;
         self.catch_up().await?;
         if let Some(user) = &user
-            && PersonStatus::in_list(&self.list.in_use().directory, user) == PersonStatus::Blocked
+            && PersonStatus::in_list(&self.list.in_use().user_index, user) == PersonStatus::Blocked
         {
             return Err(ApiError::refused(InvitationRefusal::Blocked));
         }
@@ -89,11 +89,11 @@ impl People {
         }
         let store = |address_record: &mut AddressRecord| {
             let id = ids[&address_record.address].clone();
-            address_record.holder.invitation = Some(Invitation { id, expires_ms, password: password.clone() });
+            address_record.person.invitation = Some(Invitation { id, expires_ms, password: password.clone() });
             Ok::<_, !>(())
         };
         for some in Vec::from_iter(ids.keys().cloned()).chunks(BATCH) {
-            self.register.edit(some, store).await.map_err(ApiError::failed)?;
+            self.registry.edit(some, store).await.map_err(ApiError::failed)?;
         }
         self.request_review();
         Ok(views)
@@ -101,7 +101,7 @@ impl People {
 
     async fn invited(&self, only: Option<Address>) -> Result<BTreeMap<Address, ListedUser>, ApiError> {
         let book = self.accounts.load()?;
-        let (list, register) = (self.list.clone(), self.register.clone());
+        let (list, registry) = (self.list.clone(), self.registry.clone());
         Ok(run_blocking(move || {
             let mut have_account: BTreeSet<Address> = account_addresses(&book).collect();
             let mut invited = BTreeMap::new();
@@ -115,7 +115,7 @@ impl People {
                 }
             }
             if only.is_none() {
-                have_account.extend(register.all().filter(|one| one.holder.subject.is_some()).map(|one| one.address));
+                have_account.extend(registry.all().filter(|one| one.person.subject.is_some()).map(|one| one.address));
                 invited.retain(|address, _| !have_account.contains(address));
             }
             invited
@@ -125,7 +125,7 @@ impl People {
 
     /// The invitation of the person at this address, if it can still be used.
     pub(super) fn invitation_at(&self, address: &Address) -> Option<Invitation> {
-        let invitation = self.register.address_record(address).holder.invitation?;
+        let invitation = self.registry.address_record(address).person.invitation?;
         let book = self.accounts.load().ok()?;
         if now_ms() >= invitation.expires_ms || invitation.password != password_mark(&book, address) {
             return None;
@@ -140,12 +140,12 @@ impl People {
         };
         let id = hashed_token(token);
         // The person may have moved since the token was issued.
-        for address in self.register.places(&Address::of(&user)) {
+        for address in self.registry.places(&Address::of(&user)) {
             let Some(invitation) = self.invitation_at(&address) else { continue };
             if invitation.id != id {
                 continue;
             }
-            let person = self.register.status(&self.list.in_use().directory, &address);
+            let person = self.registry.status(&self.list.in_use().user_index, &address);
             return match decide(Credential::Invitation, AccountStatus::Valid, Some(person), Action::ChoosePassword) {
                 Ok(()) => Ok(address),
                 Err(denial) => Err(error_code_for_page(denial).refused()),
@@ -162,18 +162,18 @@ impl People {
         self.catch_up().await?;
         let address = self.invitee(token)?;
         let device =
-            self.list.in_use().directory.appearances_of(address.as_str()).next().map(|entry| entry.device.to_owned());
+            self.list.in_use().user_index.appearances_of(address.as_str()).next().map(|entry| entry.device.to_owned());
         let Some(device) = device else { return Err(PhoneErrorCode::NoPhone.refused()) };
 
         let id = hashed_token(token);
         let use_up = |address_record: &mut AddressRecord| {
-            let used = address_record.holder.invitation.take_if(|invitation| invitation.id == id);
+            let used = address_record.person.invitation.take_if(|invitation| invitation.id == id);
             if used.is_none() {
                 return Err(PhoneErrorCode::InvitationInvalid.refused());
             }
             Ok(())
         };
-        match self.register.edit(std::slice::from_ref(&address), use_up).await {
+        match self.registry.edit(std::slice::from_ref(&address), use_up).await {
             Ok(()) => {}
             Err(EditError::Rejected(refusal)) => return Err(refusal),
             Err(error) => return Err(ApiError::failed(error).into()),

@@ -1,6 +1,6 @@
 //! Keeps out the people whose records have the answer "The former has left".
 //!
-//! The answer is a mark in the register, which names the phones and closes the person's page. If a source lists the
+//! The answer is a mark in the registry, which names the phones and closes the person's page. If a source lists the
 //! person at such a phone, an exception without a licence replaces that row, so Lync is refused too.
 //!
 //! | the mark ends when | so that |
@@ -22,24 +22,24 @@ use lyncpin_users::source_rows::{self, SourceRow};
 use tracing::warn;
 
 use super::People;
-use super::machine::{AddressRecord, Holder};
+use super::machine::{AddressRecord, RegisteredPerson};
 use super::moves::Draft;
 
-fn has_left_phone(holder: &Holder, row: &Appearance) -> bool {
+fn has_left_phone(person: &RegisteredPerson, row: &Appearance) -> bool {
     // A row may name the default phone system, which the mark does not.
     let hashes = [row.phone_hash(), Appearance { system: None, ..row.clone() }.phone_hash()];
-    hashes.iter().any(|hash| holder.disputed.left_phones.contains(hash))
+    hashes.iter().any(|hash| person.disputed.left_phones.contains(hash))
 }
 
 /// The calls that were credited to the person so far were the successor's.
-fn end_mark(holder: &mut Holder, now_ms: u64) {
-    holder.disputed.left_phones.clear();
-    holder.disputed.withhold_calls_of(holder.id.clone(), now_ms);
+fn end_mark(person: &mut RegisteredPerson, now_ms: u64) {
+    person.disputed.left_phones.clear();
+    person.disputed.withhold_calls_of(person.id.clone(), now_ms);
 }
 
 /// Returns the exceptions that are missing, by id, and ends the marks as in the table above.
 pub(super) fn missing_exceptions(list: &UserList, draft: &mut Draft) -> Vec<(String, Option<SourceRow>)> {
-    let marked = draft.records.values().filter(|record| record.holder.disputed.has_left());
+    let marked = draft.records.values().filter(|record| record.person.disputed.has_left());
     let mut leavers: BTreeMap<Address, Vec<SourceRow>> = marked.map(|one| (one.address.clone(), Vec::new())).collect();
     if leavers.is_empty() {
         return Vec::new();
@@ -56,26 +56,26 @@ pub(super) fn missing_exceptions(list: &UserList, draft: &mut Draft) -> Vec<(Str
     let (now_ms, mut exceptions) = (draft.now_ms, Vec::new());
     // The mark of a person without a row stays, because the row may return.
     for (address, rows) in leavers.into_iter().filter(|(_, rows)| !rows.is_empty()) {
-        let holder = draft.holder(&address);
-        let at_left_phones = Vec::from_iter(rows.iter().filter(|row| has_left_phone(holder, &row.user.appearance)));
+        let person = draft.person_mut(&address);
+        let at_left_phones = Vec::from_iter(rows.iter().filter(|row| has_left_phone(person, &row.user.appearance)));
         if at_left_phones.iter().any(|row| row.is_exception != Some(true)) {
             warn!(user = address.as_str(), "this user was marked as having left, and gets an entry without a licence");
-            exceptions.extend(rows.into_iter().map(|row| exception(holder, row)));
+            exceptions.extend(rows.into_iter().map(|row| exception(person, row)));
         } else if at_left_phones.iter().all(|row| row.user.appearance.licensed) {
-            end_mark(holder, now_ms);
+            end_mark(person, now_ms);
         }
     }
     exceptions
 }
 
 /// The entry that replaces one of a leaver's rows. Both nodes give it the same id.
-fn exception(holder: &Holder, mut row: SourceRow) -> (String, Option<SourceRow>) {
-    if row.source != Source::Entered {
+fn exception(person: &RegisteredPerson, mut row: SourceRow) -> (String, Option<SourceRow>) {
+    if row.source != Source::Manual {
         let Appearance { sip, line, .. } = &row.user.appearance;
         let identity = format!("{sip} {line} {}", row.user.appearance.phone_hash());
         row.user.id = format!("left.{:016x}", fingerprint(identity.as_bytes()));
     }
-    row.user.appearance.licensed &= !has_left_phone(holder, &row.user.appearance);
+    row.user.appearance.licensed &= !has_left_phone(person, &row.user.appearance);
     row.is_exception = Some(true);
     (row.user.id.clone(), Some(row))
 }
@@ -83,26 +83,26 @@ fn exception(holder: &Holder, mut row: SourceRow) -> (String, Option<SourceRow>)
 impl People {
     /// Withdraws the licence of the leavers' rows in an import, which would otherwise overwrite their exceptions.
     pub(super) async fn unlicense_leavers(&self, plan: &mut Plan) {
-        let register = self.register.clone();
-        let marked = run_blocking(move || Vec::from_iter(register.all().filter(|one| one.holder.disputed.has_left())));
-        for AddressRecord { address, holder, .. } in marked.await {
+        let registry = self.registry.clone();
+        let marked = run_blocking(move || Vec::from_iter(registry.all().filter(|one| one.person.disputed.has_left())));
+        for AddressRecord { address, person, .. } in marked.await {
             let next = plan.identities.moves.get(&address).and_then(Option::as_deref).map_or(address, Address::of);
             for row in plan.users.iter_mut().map(|user| &mut user.appearance) {
-                row.licensed &= Address::of(&row.sip) != next || !has_left_phone(&holder, row);
+                row.licensed &= Address::of(&row.sip) != next || !has_left_phone(&person, row);
             }
         }
     }
 
     /// Ends the mark at this address. Call it before an entry is removed, or the next review adds it again.
     pub(super) async fn unmark_leaver(&self, address: &Address) -> Result<(), ApiError> {
-        if !self.register.address_record(address).holder.disputed.has_left() {
+        if !self.registry.address_record(address).person.disputed.has_left() {
             return Ok(());
         }
         self.prepare_change().await?;
         let unmark = |record: &mut AddressRecord| {
-            end_mark(&mut record.holder, self.clock.now().0);
+            end_mark(&mut record.person, self.clock.now().0);
             Ok::<_, !>(())
         };
-        self.register.edit(std::slice::from_ref(address), unmark).await.map_err(ApiError::failed)
+        self.registry.edit(std::slice::from_ref(address), unmark).await.map_err(ApiError::failed)
     }
 }

@@ -1,4 +1,4 @@
-//! The rows of all sources that concern the register, and the ids by which they identify its people.
+//! The rows of all sources that concern the registry, and the ids by which they identify its people.
 //!
 //! A domain account identifies its person, and otherwise an entry's id identifies a listed person. Neither does so at
 //! an address that also has another person's row.
@@ -12,7 +12,7 @@ use lyncpin_users::identity::{Description, Resemblances};
 use lyncpin_users::source_rows::{self, SourceRow};
 use lyncpin_users::waiting::Mask;
 
-use super::machine::{AddressRecord, FileRow, Holder, Marks, State};
+use super::machine::{AddressRecord, FileRow, RegisteredPerson, Marks, State};
 use super::review::AddressRecords;
 
 /// The rows of all sources at one address.
@@ -25,7 +25,7 @@ pub(super) struct ListedRows {
     each: Vec<(Option<String>, Description)>,
 }
 
-/// The rows at the register's addresses, and at those to which its people may have moved.
+/// The rows at the registry's addresses, and at those to which its people may have moved.
 #[derive(Default)]
 pub(super) struct Listing {
     pub rows: BTreeMap<Address, ListedRows>,
@@ -42,14 +42,14 @@ impl Listing {
         }
         let mut ids: BTreeSet<&String> = BTreeSet::new();
         for record in records.values() {
-            ids.extend(&record.holder.marks.entries);
-            ids.extend(&record.holder.marks.domain);
+            ids.extend(&record.person.marks.entries);
+            ids.extend(&record.person.marks.domain);
         }
         let mut further = BTreeSet::new();
         // Rows of the users file have no lasting ids.
         let in_file = changed.into_iter().flat_map(|_| source_rows::read_from(list, Source::File));
         for row in
-            source_rows::entered(list).chain(in_file).chain(source_rows::read_from(list, Source::ActiveDirectory))
+            source_rows::manual_rows(list).chain(in_file).chain(source_rows::read_from(list, Source::ActiveDirectory))
         {
             if ids.contains(&row.user.id) || changed.is_some_and(|people| !people.find(&row.description()).is_empty()) {
                 further.insert(row.address());
@@ -70,7 +70,7 @@ impl Listing {
             let id = if source == Source::File { None } else { Some(user.id.clone()) };
             rows.each.push((id, description));
             match source {
-                Source::Entered => {
+                Source::Manual => {
                     rows.marks.entries.push(user.id.clone());
                     listing.by_entry.insert(user.id, address);
                 }
@@ -98,7 +98,7 @@ impl Listing {
         let mut staying = Vec::new();
         let mut moving = Vec::new();
         for (address, record) in address_records {
-            let Some(id) = &record.holder.marks.domain else { continue };
+            let Some(id) = &record.person.marks.domain else { continue };
             let Some(listed_at) = accounts.get(id) else { continue };
             if listed_at == address {
                 staying.push((id, address));
@@ -117,8 +117,8 @@ impl Listing {
     }
 
     /// Whether the holder's domain account is no longer listed.
-    pub fn lacks_account_of(&self, holder: &Holder) -> bool {
-        holder.marks.domain.as_ref().is_some_and(|id| !self.by_domain.contains_key(id))
+    pub fn lacks_account_of(&self, person: &RegisteredPerson) -> bool {
+        person.marks.domain.as_ref().is_some_and(|id| !self.by_domain.contains_key(id))
     }
 
     fn domain_at(&self, address: &Address) -> Option<&String> {
@@ -126,25 +126,25 @@ impl Listing {
     }
 
     /// Whether the holder has certainly left.
-    pub fn shows_end_of(&self, AddressRecord { address, holder, .. }: &AddressRecord) -> bool {
+    pub fn shows_end_of(&self, AddressRecord { address, person, .. }: &AddressRecord) -> bool {
         // Another domain account has replaced the holder's.
-        if self.lacks_account_of(holder) && self.domain_at(address).is_some() {
+        if self.lacks_account_of(person) && self.domain_at(address).is_some() {
             return true;
         }
-        let Marks { domain, in_file, .. } = &holder.marks;
-        let is_unknown = holder.description.is_none() && in_file.is_none() && domain.is_none();
-        holder.state == State::Away && is_unknown && self.rows.contains_key(address)
+        let Marks { domain, in_file, .. } = &person.marks;
+        let is_unknown = person.description.is_none() && in_file.is_none() && domain.is_none();
+        person.state == State::Away && is_unknown && self.rows.contains_key(address)
     }
 
     /// The address that has the holder's domain account or edited entry, unless it also has another person's row.
     pub fn identify(&self, record: &AddressRecord, records: &AddressRecords) -> Option<&Address> {
-        let AddressRecord { address, holder, .. } = record;
-        let of_account = holder.marks.domain.as_ref().and_then(|id| self.by_domain.get(id));
+        let AddressRecord { address, person, .. } = record;
+        let of_account = person.marks.domain.as_ref().and_then(|id| self.by_domain.get(id));
         let found = of_account.or_else(|| self.address_of_entries(record))?;
         let rows = &self.rows[found];
         if found != address
             && let Some(other) = records.get(found)
-            && rows.has_row_of(&other.holder)
+            && rows.has_row_of(&other.person)
         {
             return None;
         }
@@ -152,11 +152,11 @@ impl Listing {
     }
 
     /// An entry identifies only a listed person, because a later one may get its id.
-    fn address_of_entries(&self, AddressRecord { address, holder, .. }: &AddressRecord) -> Option<&Address> {
-        if holder.state != State::Listed {
+    fn address_of_entries(&self, AddressRecord { address, person, .. }: &AddressRecord) -> Option<&Address> {
+        if person.state != State::Listed {
             return None;
         }
-        let mut addresses = holder.marks.entries.iter().filter_map(|id| self.by_entry.get(id));
+        let mut addresses = person.marks.entries.iter().filter_map(|id| self.by_entry.get(id));
         if let Some(own) = addresses.clone().find(|other| *other == address) {
             return Some(own);
         }
@@ -173,7 +173,7 @@ impl Listing {
 impl ListedRows {
     /// The facts and the entries of the holder's own rows. A further row with an entirely different name is left out,
     /// because it may be a successor's, who must not become this person when the other rows are removed.
-    pub fn own_part(&self, Holder { marks, description, .. }: &Holder) -> (Description, Vec<String>) {
+    pub fn own_part(&self, RegisteredPerson { marks, description, .. }: &RegisteredPerson) -> (Description, Vec<String>) {
         let mut own = Description::default();
         let mut entries = self.marks.entries.clone();
         for (id, row) in &self.each {
@@ -192,11 +192,11 @@ impl ListedRows {
     }
 
     /// Whether one of the rows is the unchanged row of a listed person without a domain account.
-    fn has_row_of(&self, holder: &Holder) -> bool {
-        if holder.state != State::Listed || holder.marks.domain.is_some() {
+    fn has_row_of(&self, person: &RegisteredPerson) -> bool {
+        if person.state != State::Listed || person.marks.domain.is_some() {
             return false;
         }
-        let Some(before) = &holder.description else { return false };
+        let Some(before) = &person.description else { return false };
         self.each.iter().any(|(_, row)| before.is_repeated_by(row))
     }
 }

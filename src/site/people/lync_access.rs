@@ -22,7 +22,7 @@ use lyncpin_node::store::{Records, part_of};
 use lyncpin_node::supervision::spec::ChildSpec;
 use lyncpin_proto::id::SessionId;
 use lyncpin_proto::machine::access::decide_for_lync;
-use lyncpin_proto::machine::directory::{Appearance, Directory};
+use lyncpin_proto::machine::directory::{Appearance, UserIndex};
 use lyncpin_proto::machine::input::Retire;
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::session::Session;
@@ -52,7 +52,7 @@ impl LyncAccess {
 
     /// Searches the sessions only after the list has changed.
     async fn end_sessions(self: Arc<Self>) -> ! {
-        let mut searched_list: Weak<Directory> = Weak::new();
+        let mut searched_list: Weak<UserIndex> = Weak::new();
         let mut ending: Vec<SessionId> = Vec::new();
         let mut pause = CHECK_INTERVAL;
         loop {
@@ -80,18 +80,18 @@ impl LyncAccess {
     }
 
     /// The list with which users sign in. `None`: a source is being written, or held rows may not be masked yet.
-    async fn reviewed_list(&self) -> Option<Arc<Directory>> {
+    async fn reviewed_list(&self) -> Option<Arc<UserIndex>> {
         let reviewed = self.people.reviewed.lock().await.list.upgrade()?;
-        let is_in_use = Arc::ptr_eq(&reviewed.directory, &self.node.rules.load().directory);
+        let is_in_use = Arc::ptr_eq(&reviewed.user_index, &self.node.session_config.load().user_index);
         if !is_in_use || !self.people.list.is_whole() {
             return None;
         }
-        Some(reviewed.directory.clone())
+        Some(reviewed.user_index.clone())
     }
 }
 
 /// Searches the sessions of both nodes. It decodes a record only if its claim on the phone is in doubt.
-fn sessions_to_end(records: &Records, list: &Directory) -> Vec<SessionId> {
+fn sessions_to_end(records: &Records, list: &UserIndex) -> Vec<SessionId> {
     let mut ending = Vec::new();
     let mut losing = Vec::new();
     let mut sessions_count = 0;
@@ -124,7 +124,7 @@ fn sessions_to_end(records: &Records, list: &Directory) -> Vec<SessionId> {
 }
 
 /// Whether the user has a licensed entry for a station, which is named as in [`Session::claims`].
-fn lists_station(list: &Directory, user: &str, station: &str) -> bool {
+fn lists_station(list: &UserIndex, user: &str, station: &str) -> bool {
     let mut parts = station.split('/').skip(1);
     let device = parts.next().unwrap_or_default();
     let partition = parts.next().filter(|name| !name.is_empty());
@@ -134,14 +134,14 @@ fn lists_station(list: &Directory, user: &str, station: &str) -> bool {
 }
 
 /// The people who may use the phone of this entry.
-pub(crate) fn people_at(list: &Directory, phone: &Appearance) -> BTreeSet<Address> {
+pub(crate) fn people_at(list: &UserIndex, phone: &Appearance) -> BTreeSet<Address> {
     let entries = list.entries_of_device(&phone.device, phone.system.as_deref());
     let entries = entries.filter(|entry| entry.licensed && Appearance::from(*entry).phone_hash() == phone.phone_hash());
     entries.map(|entry| Address::of(entry.sip)).collect()
 }
 
 /// Whether a row proves that this phone is no longer its user's. A missing row alone proves nothing.
-fn has_lost(list: &Directory, phone: &Appearance) -> bool {
+fn has_lost(list: &UserIndex, phone: &Appearance) -> bool {
     let phone = phone.without_phone();
     for entry in list.appearances_of(&phone.sip) {
         if entry.licensed && Appearance::from(entry).without_phone().phone_hash() == phone.phone_hash() {
@@ -172,7 +172,7 @@ mod tests {
             ("a successor beside her disabled row", vec![disabled, bert], true),
             ("her line has another phone", vec![entry("anna", "0101", "5109")], true),
         ] {
-            let list = Directory::new(rows).unwrap();
+            let list = UserIndex::new(rows).unwrap();
             assert_eq!(has_lost(&list, &anna), is_lost, "{case}");
             assert_eq!(has_lost(&list, &anna.at_phone("CSFANNA")), is_lost, "{case}, at a chosen phone");
         }

@@ -1,4 +1,4 @@
-//! The records of the register, and the states of a person.
+//! The records of the registry, and the states of a person.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,11 +17,12 @@ pub(crate) const AWAY_MS_MAX: u64 = 7 * 24 * 3_600_000;
 /// Marks the substitute for an unreadable record. No person has this generation.
 const UNKNOWN_GENERATION: u64 = u64::MAX;
 
-/// The register's entry for one address.
+/// The registry's entry for one address.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct AddressRecord {
     pub address: Address,
-    pub holder: Holder,
+    #[serde(rename = "holder")]
+    pub person: RegisteredPerson,
     /// The generation of the latest id that began at this address.
     pub(super) generation: u64,
     /// Where former holders are now. Their tokens and ids still name this address.
@@ -40,7 +41,7 @@ pub struct AddressRecord {
 
 /// The person who has an address now. These facts move with the person to a new address.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Holder {
+pub struct RegisteredPerson {
     pub id: PersonId,
     pub state: State,
     pub marks: Marks,
@@ -142,7 +143,7 @@ pub struct Invitation {
     pub password: Option<String>,
 }
 
-impl Holder {
+impl RegisteredPerson {
     fn new(address: &Address, generation: u64, state: State) -> Self {
         let id = PersonId { first_address: address.clone(), generation };
         Self {
@@ -232,7 +233,7 @@ impl AddressRecord {
     /// The entry for an address without a record.
     pub(crate) fn first(address: Address, state: State) -> Self {
         Self {
-            holder: Holder::new(&address, 0, state),
+            person: RegisteredPerson::new(&address, 0, state),
             address,
             generation: 0,
             moved: Vec::new(),
@@ -244,17 +245,17 @@ impl AddressRecord {
 
     /// The substitute for an unreadable record. Its holder has no access and no calls.
     pub(super) fn unreadable(address: Address) -> Self {
-        let holder = Holder {
+        let person = RegisteredPerson {
             since_ms: u64::MAX,
             closed_since_ms: Some(0),
-            ..Holder::new(&address, UNKNOWN_GENERATION, State::Unchecked)
+            ..RegisteredPerson::new(&address, UNKNOWN_GENERATION, State::Unchecked)
         };
-        Self { holder, generation: UNKNOWN_GENERATION, ..Self::first(address, State::Unchecked) }
+        Self { person, generation: UNKNOWN_GENERATION, ..Self::first(address, State::Unchecked) }
     }
 
     /// Whether its first holder has never left.
     pub(crate) fn is_first(&self) -> bool {
-        self.generation == 0 && self.holder.id.first_address == self.address
+        self.generation == 0 && self.person.id.first_address == self.address
     }
 
     /// The person who is credited with a call. `None`: the last person has left, and the id is that of the next one.
@@ -263,15 +264,15 @@ impl AddressRecord {
         if self.generation == UNKNOWN_GENERATION {
             return None;
         }
-        (self.holder.state != State::Vacant || self.generation == 0).then_some(self.holder.id)
+        (self.person.state != State::Vacant || self.generation == 0).then_some(self.person.id)
     }
 
     /// Returns the holder who leaves.
-    pub(super) fn vacate(&mut self, now_ms: u64) -> Holder {
+    pub(super) fn vacate(&mut self, now_ms: u64) -> RegisteredPerson {
         // With the time, ids also differ from those of a backup that is restored later.
         self.generation = now_ms.max(self.generation + 1);
-        let next = Holder { since_ms: now_ms, ..Holder::new(&self.address, self.generation, State::Vacant) };
-        std::mem::replace(&mut self.holder, next)
+        let next = RegisteredPerson { since_ms: now_ms, ..RegisteredPerson::new(&self.address, self.generation, State::Vacant) };
+        std::mem::replace(&mut self.person, next)
     }
 }
 
@@ -283,12 +284,12 @@ mod tests {
     fn a_call_that_names_its_person_does_not_depend_on_a_clock() {
         let mut address_record = AddressRecord::first(Address::of("sip:desk@contoso.com"), State::Listed);
         let former = address_record.vacate(1_000);
-        let stay = address_record.holder.stays(&address_record.address).last().unwrap();
-        let has_made = |people: &[&Holder], started_ms| {
-            let people = people.iter().map(|holder| holder.id.clone()).collect();
-            address_record.holder.has_made(&PhoneCall { people, started_ms, ..PhoneCall::default() }, &stay)
+        let stay = address_record.person.stays(&address_record.address).last().unwrap();
+        let has_made = |people: &[&RegisteredPerson], started_ms| {
+            let people = people.iter().map(|person| person.id.clone()).collect();
+            address_record.person.has_made(&PhoneCall { people, started_ms, ..PhoneCall::default() }, &stay)
         };
-        assert!(!has_made(&[&former], 2_000) && has_made(&[&address_record.holder], 0));
+        assert!(!has_made(&[&former], 2_000) && has_made(&[&address_record.person], 0));
         assert!(has_made(&[], 2_000) && !has_made(&[], 0));
     }
 }

@@ -1,10 +1,10 @@
-//! The register of people: which person has each SIP address, and since when.
+//! The person registry: which person has each SIP address, and since when.
 //!
 //! Sessions and journals find a person by address, but an address can pass to another person. So accounts,
-//! calls and the records of the phone page name a [`PersonId`](lyncpin_proto::machine::person_id::PersonId), and the register decides
+//! calls and the records of the phone page name a [`PersonId`](lyncpin_proto::machine::person_id::PersonId), and the registry decides
 //! whether that person still has the address. It has a record only for a person with something to lose.
 //!
-//! `review` compares the register with the sources: `listing` reads them, `yielding` and `following` call the one rule in
+//! `review` compares the registry with the sources: `listing` reads them, `yielding` and `following` call the one rule in
 //! [`lyncpin_users::identity`], and `moves` changes the records. `imports`, `questions` and `undo` carry out an
 //! administrator's requests. `binding` ties accounts of single sign-on to people. `access` shows and ends sign-ins
 //! and tokens, and `endings` ends them when their person may no longer have them. `lync_access` applies the list to Lync, `rights` finds the people whom the settings name, and `leavers`
@@ -50,13 +50,13 @@ use lyncpin_node::supervision::spec::ChildSpec;
 use lyncpin_proto::alert::Alert;
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_users::feature::Users;
-use lyncpin_users::files::DirectoryWatch;
+use lyncpin_users::files::UsersFileWatch;
 use lyncpin_users::{InUse, UserList};
 use tokio::time::{sleep, timeout_at};
 use tracing::{debug, warn};
 
 use self::for_history::PeopleForHistory;
-pub use self::register::Register;
+pub use self::register::PersonRegistry;
 use self::review::LastReview;
 use self::rights::Rights;
 use crate::accounts::Accounts;
@@ -78,18 +78,18 @@ const PAUSE_MAX: Duration = Duration::from_secs(30);
 /// Reviews in a row, while the other node reviews too or a source of the list is being written.
 const ATTEMPTS_MAX: usize = 8;
 
-/// Keeps the register and the accounts consistent with the user list.
+/// Keeps the registry and the accounts consistent with the user list.
 pub struct People {
-    pub register: Register,
+    pub registry: PersonRegistry,
     pub(crate) rights: Rights,
     pub(crate) migration: Migration,
     names: Arc<Names>,
     pub(crate) list: Arc<UserList>,
-    file: Arc<DirectoryWatch>,
+    file: Arc<UsersFileWatch>,
     accounts: Arc<SiteAccounts>,
     pub(crate) calls: Arc<CallFeed>,
     pub(crate) clock: Clock,
-    /// A node that serves alone only reads the register.
+    /// A node that serves alone only reads the registry.
     serves_alone: bool,
     /// The address of the phone page. `None`: it is off.
     page_url: Option<String>,
@@ -148,17 +148,17 @@ impl Feature for People {
 impl People {
     pub fn new(context: &Context<'_>, Users { list, file, .. }: &Users, accounts: &Accounts) -> Self {
         let Context { config, node, .. } = *context;
-        let register = Register(node.records.clone());
-        let for_calls = register.clone();
+        let registry = PersonRegistry(node.records.clone());
+        let for_calls = registry.clone();
         node.call_feed
             .person_at
             .get_or_init(|| Box::new(move |address| for_calls.address_record(address).present_person()));
-        node.history.set_people(Arc::new(PeopleForHistory { register: register.clone(), list: list.clone() }));
+        node.history.set_people(Arc::new(PeopleForHistory { registry: registry.clone(), list: list.clone() }));
         let rights = Rights::from_config(config);
         // The first requests wait for the first review, if it has rights to find.
         let settled = if rights.names_people() { Weak::new() } else { Arc::downgrade(&list.in_use()) };
         Self {
-            register,
+            registry,
             rights,
             migration: Migration::new(&node.records, node.serves_alone),
             names: accounts.names.clone(),
@@ -186,7 +186,7 @@ impl People {
 
     /// Requests a review, which reads the whole list, unless the last one has found that this user has access.
     pub(crate) fn note_sign_in(&self, user: &str) {
-        if !self.last_review.lock().stakes.0.contains(&Address::of(user)) {
+        if !self.last_review.lock().page_users.0.contains(&Address::of(user)) {
             self.request_review();
         }
     }
@@ -231,12 +231,12 @@ impl People {
         let _ = timeout_at(until.into(), reviewing).await;
     }
 
-    /// Waits until this node has all changes of the register. A node that serves alone refuses to make one.
+    /// Waits until this node has all changes of the registry. A node that serves alone refuses to make one.
     async fn prepare_change(&self) -> Result<(), ApiError> {
         if self.serves_alone {
             return Err(Refusal::ServesAlone.into());
         }
-        self.register.0.store().catch_up().await.map_err(ApiError::failed)
+        self.registry.0.store().catch_up().await.map_err(ApiError::failed)
     }
 
     pub(crate) async fn is_current(&self) -> bool {

@@ -1,4 +1,4 @@
-//! Moves people between the addresses of the register, and ends them.
+//! Moves people between the addresses of the registry, and ends them.
 //!
 //! A person keeps the id in a move, and each former address points to the new one. If another person takes the address
 //! of a missing one, the missing person waits at an address without a phone.
@@ -7,7 +7,7 @@ use lyncpin_proto::machine::person_id::{Address, PersonId};
 use lyncpin_proto::machine::transaction::fingerprint;
 
 use super::listing::ListedRows;
-use super::machine::{AddressPeriod, AddressRecord, Holder, Marks, State};
+use super::machine::{AddressPeriod, AddressRecord, RegisteredPerson, Marks, State};
 use super::review::{AddressRecords, add_vacant};
 
 /// The most former addresses, aliases or colleagues of one person. Beyond it, the second oldest is dropped.
@@ -27,7 +27,7 @@ pub(super) enum Decision {
     Returns(Box<AddressRecord>),
 }
 
-/// A copy of the register that a review changes.
+/// A copy of the registry that a review changes.
 pub(crate) struct Draft {
     pub records: AddressRecords,
     /// The pairs of addresses whose changes must be stored together.
@@ -38,12 +38,12 @@ pub(crate) struct Draft {
 /// The present address of a person. `None`: the person was removed.
 pub(crate) fn address_of(records: &AddressRecords, person: &PersonId) -> Option<Address> {
     let first = records.get(&person.first_address)?;
-    if first.holder.has_id(person) {
+    if first.person.has_id(person) {
         return Some(person.first_address.clone());
     }
     for (_, address) in &first.moved {
         if let Some(record) = records.get(address)
-            && record.holder.has_id(person)
+            && record.person.has_id(person)
         {
             return Some(address.clone());
         }
@@ -66,14 +66,14 @@ pub(super) fn parking_address(person: &PersonId) -> Address {
 }
 
 impl Draft {
-    pub fn holder(&mut self, address: &Address) -> &mut Holder {
-        &mut add_vacant(&mut self.records, address).holder
+    pub fn person_mut(&mut self, address: &Address) -> &mut RegisteredPerson {
+        &mut add_vacant(&mut self.records, address).person
     }
 
     /// The present addresses of the people who are known not to be this holder.
-    pub fn colleagues_of(&self, holder: &Holder) -> Vec<Address> {
+    pub fn colleagues_of(&self, registered: &RegisteredPerson) -> Vec<Address> {
         let mut addresses = Vec::new();
-        for person in &holder.colleagues {
+        for person in &registered.colleagues {
             if self.records.contains_key(&person.first_address) {
                 addresses.extend(address_of(&self.records, person));
             } else {
@@ -92,12 +92,12 @@ impl Draft {
             (Some(address), Decision::HasLeft) => self.end(&address),
             (Some(address), Decision::IsNoneOf(others)) => {
                 for other in others.iter().filter(|other| **other != address) {
-                    let colleague = self.holder(other).id.clone();
-                    remember(&mut self.holder(&address).colleagues, colleague);
+                    let colleague = self.person_mut(other).id.clone();
+                    remember(&mut self.person_mut(&address).colleagues, colleague);
                 }
             }
             (Some(address), Decision::HasLostEntry) => {
-                let Holder { state, marks, .. } = self.holder(&address);
+                let RegisteredPerson { state, marks, .. } = self.person_mut(&address);
                 if *state == State::Away && marks.domain.is_none() && marks.in_file.is_none() {
                     self.end(&address);
                 }
@@ -108,15 +108,15 @@ impl Draft {
     /// Marks a holder as missing, and returns the holder's next address. `is_taken`: the present one has other rows.
     pub fn mark_missing(&mut self, address: &Address, is_taken: bool) -> Address {
         let now_ms = self.now_ms;
-        let holder = self.holder(address);
-        if matches!(holder.state, State::Listed | State::Restored) {
-            holder.left_ms = Some(now_ms);
+        let person = self.person_mut(address);
+        if matches!(person.state, State::Listed | State::Restored) {
+            person.left_ms = Some(now_ms);
         }
-        holder.state = State::Away;
+        person.state = State::Away;
         if !is_taken {
             return address.clone();
         }
-        let parking = parking_address(&holder.id);
+        let parking = parking_address(&person.id);
         self.move_person(address, &parking);
         parking
     }
@@ -124,50 +124,50 @@ impl Draft {
     /// Moves a person to an address that no known person has.
     pub fn move_person(&mut self, from: &Address, to: &Address) {
         let now_ms = self.now_ms;
-        let mut holder = add_vacant(&mut self.records, from).vacate(now_ms);
-        if *from != parking_address(&holder.id) {
-            let period = AddressPeriod { address: from.clone(), from_ms: holder.since_ms, until_ms: now_ms };
-            remember(&mut holder.former, period);
+        let mut person = add_vacant(&mut self.records, from).vacate(now_ms);
+        if *from != parking_address(&person.id) {
+            let period = AddressPeriod { address: from.clone(), from_ms: person.since_ms, until_ms: now_ms };
+            remember(&mut person.former, period);
         }
-        holder.since_ms = now_ms;
+        person.since_ms = now_ms;
         // A call or a sign-in may have reached the new address before this review.
-        let present = self.holder(to);
+        let present = self.person_mut(to);
         if present.state == State::Unchecked {
-            holder.since_ms = present.since_ms;
-            remember(&mut holder.aliases, present.id.clone());
-            holder.disputed.passed.append(&mut present.disputed.passed);
+            person.since_ms = present.since_ms;
+            remember(&mut person.aliases, present.id.clone());
+            person.disputed.passed.append(&mut present.disputed.passed);
         }
         self.linked.push((from.clone(), to.clone()));
-        self.place(holder, to);
+        self.place(person, to);
     }
 
     /// Stores a holder at an address, to which all the person's earlier addresses then point.
-    fn place(&mut self, holder: Holder, to: &Address) {
-        let first_addresses = holder.aliases.iter().chain([&holder.id]).map(|id| &id.first_address);
-        for address in holder.former.iter().map(|stay| &stay.address).chain(first_addresses) {
+    fn place(&mut self, person: RegisteredPerson, to: &Address) {
+        let first_addresses = person.aliases.iter().chain([&person.id]).map(|id| &id.first_address);
+        for address in person.former.iter().map(|stay| &stay.address).chain(first_addresses) {
             let moved = &mut add_vacant(&mut self.records, address).moved;
-            moved.retain(|(id, _)| !holder.has_id(id));
-            moved.push((holder.id.clone(), to.clone()));
+            moved.retain(|(id, _)| !person.has_id(id));
+            moved.push((person.id.clone(), to.clone()));
             self.linked.push((address.clone(), to.clone()));
         }
-        *self.holder(to) = holder;
+        *self.person_mut(to) = person;
     }
 
     /// Removes a person, and bars the account of single sign-on from the person's addresses.
     pub fn end(&mut self, last: &Address) {
         let record = add_vacant(&mut self.records, last);
-        let holder = record.vacate(self.now_ms);
-        record.ended_names.extend(holder.names_in_settings.keys().cloned());
-        let Some((subject, binding)) = holder.bar(last) else { return };
-        for AddressPeriod { address, .. } in holder.stays(last) {
+        let person = record.vacate(self.now_ms);
+        record.ended_names.extend(person.names_in_settings.keys().cloned());
+        let Some((subject, binding)) = person.bar(last) else { return };
+        for AddressPeriod { address, .. } in person.stays(last) {
             add_vacant(&mut self.records, &address).add_bar(&subject, Some(binding.clone()));
             self.linked.push((address, last.clone()));
         }
     }
 
     /// Gives a person the former address and rows again. `present`: the address, unless the person has ended.
-    fn bring_back(&mut self, present: Option<Address>, AddressRecord { address, holder: saved, .. }: &AddressRecord) {
-        if present.as_ref() != Some(address) && self.holder(address).state != State::Vacant {
+    fn bring_back(&mut self, present: Option<Address>, AddressRecord { address, person: saved, .. }: &AddressRecord) {
+        if present.as_ref() != Some(address) && self.person_mut(address).state != State::Vacant {
             self.mark_missing(address, true);
         }
         match present {
@@ -182,28 +182,28 @@ impl Draft {
                 self.place(saved.clone(), address);
             }
         }
-        let holder = self.holder(address);
-        let Holder { state, left_ms, marks, description, file_rows, colleagues, .. } = saved.clone();
-        *holder = Holder { state, left_ms, marks, description, file_rows, colleagues, ..holder.clone() };
+        let person = self.person_mut(address);
+        let RegisteredPerson { state, left_ms, marks, description, file_rows, colleagues, .. } = saved.clone();
+        *person = RegisteredPerson { state, left_ms, marks, description, file_rows, colleagues, ..person.clone() };
     }
 
     /// Stores rows with the holder of their address, who has their key or is new.
     pub(super) fn note_rows(&mut self, address: &Address, rows: &ListedRows) {
         let record = add_vacant(&mut self.records, address);
-        let holder = &mut record.holder;
+        let person = &mut record.person;
         // The session of a removed person may have had further calls.
-        if holder.state == State::Vacant && record.generation > 0 {
-            holder.since_ms = self.now_ms;
+        if person.state == State::Vacant && record.generation > 0 {
+            person.since_ms = self.now_ms;
         }
-        holder.left_ms = None;
-        let (mut description, entries) = rows.own_part(holder);
-        if let Some(before) = &holder.description {
+        person.left_ms = None;
+        let (mut description, entries) = rows.own_part(person);
+        if let Some(before) = &person.description {
             description = description.or_names_of(before);
         }
-        let domain = rows.marks.domain.clone().or(holder.marks.domain.take());
-        holder.marks = Marks { domain, entries, ..rows.marks.clone() };
-        holder.description = Some(description);
-        holder.file_rows.clone_from(&rows.in_file);
-        holder.state = State::Listed;
+        let domain = rows.marks.domain.clone().or(person.marks.domain.take());
+        person.marks = Marks { domain, entries, ..rows.marks.clone() };
+        person.description = Some(description);
+        person.file_rows.clone_from(&rows.in_file);
+        person.state = State::Listed;
     }
 }

@@ -15,7 +15,7 @@ use tracing::warn;
 
 use super::machine::State;
 use super::moves::Decision;
-use super::register::Register;
+use super::register::PersonRegistry;
 use super::{ATTEMPTS_MAX, CHECK_INTERVAL, People};
 
 /// The user list has changed during every attempt to review it.
@@ -29,8 +29,8 @@ pub(super) fn candidate_addresses(conflicts: &[IdentityConflict]) -> impl Iterat
 }
 
 /// The open questions. A person has one at a time.
-fn all_conflicts(register: &Register) -> Vec<IdentityConflict> {
-    let mut conflicts = waiting::conflicts(&register.0);
+fn all_conflicts(registry: &PersonRegistry) -> Vec<IdentityConflict> {
+    let mut conflicts = waiting::conflicts(&registry.0);
     // A shared phone needs no answer, and neither do rows that already apply.
     conflicts.retain(|conflict| conflict.kind != Kind::SharedPhone && conflict.rows != WaitingRows::default());
     let mut asked = BTreeSet::new();
@@ -48,8 +48,8 @@ impl People {
 
     pub(super) async fn open_conflicts(&self) -> Result<Vec<IdentityConflict>, ApiError> {
         self.catch_up().await?;
-        let register = self.register.clone();
-        Ok(run_blocking(move || all_conflicts(&register)).await)
+        let registry = self.registry.clone();
+        Ok(run_blocking(move || all_conflicts(&registry)).await)
     }
 
     pub(super) async fn questions_view(&self) -> Result<QuestionsView, ApiError> {
@@ -95,7 +95,7 @@ impl People {
                 Answer::Successor => Decision::HasLeft,
                 Answer::Colleague => Decision::IsNoneOf(candidates.into_iter().map(|(other, _)| other).collect()),
             };
-            decisions.insert(self.register.person_at(&address), decision);
+            decisions.insert(self.registry.person_at(&address), decision);
         }
         let _no_review = self.reviewed.lock().await;
         // The entries come first, so that the questions stay open after an interruption.
@@ -103,14 +103,14 @@ impl People {
         self.decide(decisions).await
     }
 
-    /// Removes the entered users with these addresses, and writes others `instead`.
+    /// Removes the manual users with these addresses, and writes others `instead`.
     pub(super) async fn remove_entries(&self, at: BTreeSet<Address>, instead: Vec<SourceRow>) -> Result<(), ApiError> {
         let removed = self.entries_at(at).await.into_values().flatten().map(|entry| (entry.user.id, None));
         let written = instead.into_iter().map(|entry| (entry.user.id.clone(), Some(entry)));
         source_rows::revise(&self.list, removed.chain(written).collect()).await.map_err(api_error)
     }
 
-    /// The entered users with these addresses.
+    /// The manual users with these addresses.
     pub(super) async fn entries_at(&self, addresses: BTreeSet<Address>) -> BTreeMap<Address, Vec<SourceRow>> {
         let mut entries: BTreeMap<Address, Vec<SourceRow>> = BTreeMap::new();
         if addresses.is_empty() {
@@ -118,7 +118,7 @@ impl People {
         }
         let list = self.list.clone();
         run_blocking(move || {
-            for entry in source_rows::entered(&list).filter(|entry| addresses.contains(&entry.address())) {
+            for entry in source_rows::manual_rows(&list).filter(|entry| addresses.contains(&entry.address())) {
                 entries.entry(entry.address()).or_default().push(entry);
             }
             entries
@@ -136,9 +136,9 @@ impl People {
         let mut decisions = BTreeMap::new();
         if let Some(address) = self.list.address_of_entry(id) {
             self.unmark_leaver(&address).await?;
-            let holder = self.register.address_record(&address).holder;
-            if holder.state != State::Vacant {
-                decisions.insert(holder.id, Decision::HasLostEntry);
+            let person = self.registry.address_record(&address).person;
+            if person.state != State::Vacant {
+                decisions.insert(person.id, Decision::HasLostEntry);
             }
         }
 

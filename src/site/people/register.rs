@@ -1,4 +1,4 @@
-//! Reads and changes the register in the store. An address without a record has its first holder.
+//! Reads and changes the registry in the store. An address without a record has its first holder.
 //!
 //! If a record is unreadable, its address has no phone page, and the data of the people whom it may name is kept. An account
 //! or a name that it may bind is given to no other person.
@@ -11,7 +11,7 @@ use lyncpin_node::store::kinds::RecordType;
 use lyncpin_node::store::site::{Edit, EditError};
 use lyncpin_node::store::{RecordBody, Records, Unreadable, part_of};
 use lyncpin_proto::machine::person_id::{Address, PersonId};
-use lyncpin_proto::machine::personal_phone::PersonalPhone;
+use lyncpin_proto::machine::personal_phone::UserProfile;
 use lyncpin_proto::machine::transaction::fingerprint;
 use serde_json::Value;
 
@@ -31,9 +31,9 @@ impl RecordBody for AddressRecord {
 
 /// A view of the store that maps addresses to people, and people to addresses.
 #[derive(Clone)]
-pub struct Register(pub Records);
+pub struct PersonRegistry(pub Records);
 
-impl Register {
+impl PersonRegistry {
     /// If the record is unreadable, it returns a substitute without access.
     pub fn address_record(&self, address: &Address) -> AddressRecord {
         self.load(address).unwrap_or_else(|_| AddressRecord::unreadable(address.clone()))
@@ -70,7 +70,7 @@ impl Register {
     pub(crate) fn is_forgotten(&self, person: &PersonId) -> bool {
         for address in self.places(&person.first_address) {
             let Ok(record) = self.load(&address) else { return false };
-            if record.holder.has_id(person) || keeps_calls_of(&self.0, &address, person) {
+            if record.person.has_id(person) || keeps_calls_of(&self.0, &address, person) {
                 return false;
             }
         }
@@ -84,19 +84,19 @@ impl Register {
 
     /// The records that bind or bar this account of single sign-on. Reads every record, on another thread.
     pub(crate) async fn naming(&self, subject: &str) -> Vec<AddressRecord> {
-        let (register, subject) = (self.clone(), subject.to_owned());
-        run_blocking(move || register.all().filter(|one| one.is_bound_to(&subject) || one.bars(&subject)).collect())
+        let (registry, subject) = (self.clone(), subject.to_owned());
+        run_blocking(move || registry.all().filter(|one| one.is_bound_to(&subject) || one.bars(&subject)).collect())
             .await
     }
 
     pub(crate) fn person_at(&self, address: &Address) -> PersonId {
-        self.address_record(address).holder.id
+        self.address_record(address).person.id
     }
 
     /// `None`: the person was removed, or is untraceable.
     pub(crate) fn address_of(&self, person: &PersonId) -> Option<Address> {
         let mut places = self.places(&person.first_address);
-        places.find(|address| self.address_record(address).holder.has_id(person))
+        places.find(|address| self.address_record(address).person.has_id(person))
     }
 
     /// This address, and those that its former holders have now.
@@ -106,9 +106,9 @@ impl Register {
     }
 
     /// The record that is stored at this address, or an empty one if it belongs to a former holder.
-    pub(crate) fn own_record(&self, address: &Address, stored: PersonalPhone) -> PersonalPhone {
+    pub(crate) fn own_record(&self, address: &Address, stored: UserProfile) -> UserProfile {
         if let Some(person) = &stored.person
-            && !self.address_record(address).holder.has_id(person)
+            && !self.address_record(address).person.has_id(person)
         {
             return stored.left_behind();
         }
@@ -119,16 +119,16 @@ impl Register {
     pub(crate) fn own_calls(
         &self,
         address: &Address,
-        record: &PersonalPhone,
+        record: &UserProfile,
         calls_at: impl Fn(&str) -> Vec<PhoneCall>,
     ) -> Vec<PhoneCall> {
-        if record.marks.is_of_former_holder {
+        if record.marks.is_of_former_owner {
             return Vec::new();
         }
-        let holder = self.address_record(address).holder;
+        let person = self.address_record(address).person;
         let mut calls: Vec<PhoneCall> = Vec::new();
-        for stay in holder.stays_with_calls(address) {
-            calls.extend(calls_at(stay.address.as_str()).into_iter().filter(|call| holder.has_made(call, &stay)));
+        for stay in person.stays_with_calls(address) {
+            calls.extend(calls_at(stay.address.as_str()).into_iter().filter(|call| person.has_made(call, &stay)));
         }
         // A person can return to a former address.
         calls.sort_by(|one, other| (other.started_ms, &other.id).cmp(&(one.started_ms, &one.id)));

@@ -1,4 +1,4 @@
-//! Brings the register up to date with the user list, and then the accounts and records that name its people.
+//! Brings the registry up to date with the user list, and then the accounts and records that name its people.
 //!
 //! A *review* is one such update. The *register* stores which person holds each SIP address.
 //!
@@ -12,10 +12,10 @@ use lyncpin_admin::ApiError;
 use lyncpin_node::actor::personal_phone;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::store::site::{Edit, EditError};
-use lyncpin_proto::machine::directory::Directory;
+use lyncpin_proto::machine::directory::UserIndex;
 use lyncpin_proto::machine::person_id::{Address, PersonId};
-use lyncpin_proto::machine::personal_phone::PersonalPhone;
-use lyncpin_users::identity::{Extent, Kind, IdentityConflict, Stake, held_back};
+use lyncpin_proto::machine::personal_phone::UserProfile;
+use lyncpin_users::identity::{Extent, Kind, IdentityConflict, InheritedData, held_back};
 use lyncpin_users::waiting::{self, Mask};
 use lyncpin_users::{UserList, api_error, source_rows};
 use tracing::{error, info};
@@ -29,14 +29,14 @@ use super::leavers::missing_exceptions;
 use super::machine::{AddressRecord, State};
 use super::moves::{Decision, Draft};
 use super::questions::candidate_addresses;
-use super::register::{Register, key};
+use super::register::{PersonRegistry, key};
 use super::yielding::Yielding;
 use crate::accounts::account_book::AccountBook;
 
 /// Records, or accounts, in one commit.
 const BATCH: usize = 64;
 
-/// The records of the register in memory.
+/// The records of the registry in memory.
 pub(crate) type AddressRecords = BTreeMap<Address, AddressRecord>;
 
 /// A record has changed since it was read, so this commit stores nothing, and the review is repeated.
@@ -50,38 +50,38 @@ struct Survey {
     address_records: AddressRecords,
     /// The addresses whose records are stored.
     stored: BTreeSet<Address>,
-    stakes: Stakes,
+    page_users: PhonePageUsers,
 }
 
 /// The addresses of the people who have access to the phone page.
 #[derive(Clone, Default)]
-pub(super) struct Stakes(pub Arc<BTreeSet<Address>>);
+pub(super) struct PhonePageUsers(pub Arc<BTreeSet<Address>>);
 
-impl Stakes {
-    pub fn get(&self, record: &AddressRecord) -> Stake {
+impl PhonePageUsers {
+    pub fn get(&self, record: &AddressRecord) -> InheritedData {
         if self.0.contains(&record.address) {
-            return Stake::Access;
+            return InheritedData::Access;
         }
         // At a site with only Lync, no person ever looks at recent calls.
-        if record.holder.state == State::Vacant || self.0.is_empty() { Stake::Nothing } else { Stake::Calls }
+        if record.person.state == State::Vacant || self.0.is_empty() { InheritedData::Nothing } else { InheritedData::Calls }
     }
 }
 
 /// The findings of this node's last review.
 #[derive(Clone, Default)]
 pub(super) struct LastReview {
-    pub stakes: Stakes,
+    pub page_users: PhonePageUsers,
     pub held_back: Option<String>,
     /// `None`: there was no review since the start.
-    list: Option<Arc<Directory>>,
-    /// The addresses whose person was found since, but is not yet noted in the register.
+    list: Option<Arc<UserIndex>>,
+    /// The addresses whose person was found since, but is not yet noted in the registry.
     pub claimed: BTreeSet<Address>,
     columns: Arc<Columns>,
 }
 
-/// The facts besides the register and the rows on which a review depends.
+/// The facts besides the registry and the rows on which a review depends.
 pub(super) struct Context {
-    pub stakes: Stakes,
+    pub page_users: PhonePageUsers,
     /// The kinds of the open questions, except those of imports, by the address of their person.
     pub conflict_kinds: BTreeMap<Address, Kind>,
     /// The change of the users file since the last review.
@@ -120,18 +120,18 @@ enum Step {
 /// Decides about all people. It only reads: call it on a thread that serves no session.
 fn next_step(
     list: &UserList,
-    register: &Register,
+    registry: &PersonRegistry,
     survey: &Survey,
     last: LastReview,
     decisions: &BTreeMap<PersonId, Decision>,
     now_ms: u64,
 ) -> Step {
-    let stored_conflicts = waiting::conflicts(&register.0);
+    let stored_conflicts = waiting::conflicts(&registry.0);
     let (mut of_imports, asked): (Vec<IdentityConflict>, Vec<IdentityConflict>) =
         stored_conflicts.iter().cloned().partition(IdentityConflict::is_of_import);
-    let columns = if survey.stakes.0.is_empty() { Columns::default() } else { Columns::read(list) };
+    let columns = if survey.page_users.0.is_empty() { Columns::default() } else { Columns::read(list) };
     let mut context = Context {
-        stakes: survey.stakes.clone(),
+        page_users: survey.page_users.clone(),
         candidates: candidate_addresses(&asked).cloned().collect(),
         conflict_kinds: asked.iter().filter(|one| one.is_held_back).map(|one| (one.address.clone(), one.kind)).collect(),
         file: Extent { people_count: last.columns.people_count(), changed_count: last.columns.replaced_in(&columns) },
@@ -164,10 +164,10 @@ fn next_step(
     conflicts.extend(of_imports);
 
     let mut leavers = Vec::new();
-    for AddressRecord { address, holder, .. } in draft.records.values() {
+    for AddressRecord { address, person: registered, .. } in draft.records.values() {
         // A domain account is disabled on purpose, whereas a file may lack a row by mistake.
-        let was_listed = survey.address_records.get(address).is_none_or(|before| before.holder.left_ms.is_none());
-        if was_listed && holder.left_ms.is_some() && listing.lacks_account_of(holder) {
+        let was_listed = survey.address_records.get(address).is_none_or(|before| before.person.left_ms.is_none());
+        if was_listed && registered.left_ms.is_some() && listing.lacks_account_of(registered) {
             leavers.push(address.clone());
         }
     }
@@ -176,14 +176,14 @@ fn next_step(
 
 /// False: an administrator has removed the person of an import's question, or has entered the waiting row by hand.
 fn awaits_import(draft: &Draft, conflict: &IdentityConflict) -> bool {
-    let Some(AddressRecord { holder, .. }) = draft.records.get(&conflict.address) else { return true };
-    if holder.state == State::Restored {
+    let Some(AddressRecord { person, .. }) = draft.records.get(&conflict.address) else { return true };
+    if person.state == State::Restored {
         return true;
     }
-    if holder.state != State::Listed || holder.marks.entries.is_empty() {
+    if person.state != State::Listed || person.marks.entries.is_empty() {
         return false;
     }
-    let Some(own) = &holder.description else { return true };
+    let Some(own) = &person.description else { return true };
     let is_entered =
         conflict.candidates.iter().any(|(_, rows)| own.is_repeated_by(rows) && !conflict.before.is_repeated_by(rows));
     !is_entered
@@ -194,16 +194,16 @@ pub(super) fn account_addresses(book: &AccountBook) -> impl Iterator<Item = Addr
     book.accounts().iter().filter_map(|account| account.user.as_deref()).map(Address::of)
 }
 
-pub(super) fn phone_records(register: &Register) -> impl Iterator<Item = (Address, PersonalPhone)> {
-    let all = register.0.load_all::<PersonalPhone>(personal_phone::PREFIX).flatten();
+pub(super) fn phone_records(registry: &PersonRegistry) -> impl Iterator<Item = (Address, UserProfile)> {
+    let all = registry.0.load_all::<UserProfile>(personal_phone::PREFIX).flatten();
     all.map(|stored| (Address::of(stored.key.trim_start_matches(personal_phone::PREFIX)), stored.value))
 }
 
 /// Gives favourites their present addresses. An untraceable person keeps the last one.
-fn follow_favourites(register: &Register, phone: &mut PersonalPhone) {
-    let before = phone.clone();
-    phone.follow_favourites(|person| match register.address_of(person) {
-        None if register.is_untraceable(person) => before.address_of_favourite(person),
+fn follow_favourites(registry: &PersonRegistry, profile: &mut UserProfile) {
+    let before = profile.clone();
+    profile.follow_favourites(|person| match registry.address_of(person) {
+        None if registry.is_untraceable(person) => before.address_of_favourite(person),
         address => address,
     });
 }
@@ -217,24 +217,24 @@ pub(super) fn add_vacant<'r>(address_records: &'r mut AddressRecords, address: &
 fn add_unchecked(address_records: &mut AddressRecords, address: Address, domain: Option<&str>) {
     address_records.entry(address.clone()).or_insert_with(|| {
         let mut record = AddressRecord::first(address, State::Unchecked);
-        record.holder.marks.domain = domain.map(str::to_owned);
+        record.person.marks.domain = domain.map(str::to_owned);
         record
     });
 }
 
 impl Survey {
-    fn new(register: &Register, book: &AccountBook, callers: &[String]) -> Self {
+    fn new(registry: &PersonRegistry, book: &AccountBook, callers: &[String]) -> Self {
         let mut address_records: AddressRecords =
-            register.all().map(|address_record| (address_record.address.clone(), address_record)).collect();
+            registry.all().map(|address_record| (address_record.address.clone(), address_record)).collect();
         let stored: BTreeSet<Address> = address_records.keys().cloned().collect();
 
         let mut named: Vec<Address> = account_addresses(book).collect();
         let mut with_access: BTreeSet<Address> = named.iter().cloned().collect();
-        for (address, phone) in phone_records(register) {
+        for (address, phone) in phone_records(registry) {
             if phone != phone.clone().left_behind() {
                 with_access.insert(address.clone());
             }
-            add_unchecked(&mut address_records, address, phone.domain_holder());
+            add_unchecked(&mut address_records, address, phone.domain_owner());
             named.extend(phone.favourite_addresses().map(|(_, address)| address));
         }
         for user in callers {
@@ -246,19 +246,19 @@ impl Survey {
         }
         // An unreadable record cannot be replaced, and the attempt would stop the review of all other people.
         let count = address_records.len();
-        address_records.retain(|address, _| stored.contains(address) || !register.is_unreadable(address));
+        address_records.retain(|address, _| stored.contains(address) || !registry.is_unreadable(address));
         if address_records.len() < count {
             error!(
                 "a person's record is unreadable, so its address has no phone page; after a rollback, upgrade again"
             );
         }
 
-        for AddressRecord { address, holder, .. } in address_records.values() {
-            if holder.subject.is_some() || holder.invitation.is_some() || !holder.names_in_settings.is_empty() {
+        for AddressRecord { address, person, .. } in address_records.values() {
+            if person.subject.is_some() || person.invitation.is_some() || !person.names_in_settings.is_empty() {
                 with_access.insert(address.clone());
             }
         }
-        Self { address_records, stored, stakes: Stakes(Arc::new(with_access)) }
+        Self { address_records, stored, page_users: PhonePageUsers(Arc::new(with_access)) }
     }
 }
 
@@ -300,19 +300,19 @@ impl People {
     ///
     /// It adds to `decisions` those that the next attempt needs.
     pub(super) async fn compare(&self, decisions: &mut BTreeMap<PersonId, Decision>) -> Result<bool, ApiError> {
-        self.register.0.store().catch_up().await.map_err(ApiError::failed)?;
-        let (list, register) = (self.list.clone(), self.register.clone());
+        self.registry.0.store().catch_up().await.map_err(ApiError::failed)?;
+        let (list, registry) = (self.list.clone(), self.registry.clone());
         let book = self.accounts.load()?;
         let callers = self.calls.users();
         let now_ms = self.clock.now().0;
         let last = self.last_review.lock().clone();
-        let directory = list.in_use().directory.clone();
+        let user_index = list.in_use().user_index.clone();
         let given = decisions.clone();
         let deciding = run_blocking(move || {
-            // The register is read before the list. So the list is never older than a change that the other node has noted.
-            let survey = Survey::new(&register, &book, &callers);
+            // The registry is read before the list. So the list is never older than a change that the other node has noted.
+            let survey = Survey::new(&registry, &book, &callers);
             let was_whole = list.is_whole();
-            let step = next_step(&list, &register, &survey, last, &given, now_ms);
+            let step = next_step(&list, &registry, &survey, last, &given, now_ms);
             let is_idle = survey.address_records.is_empty()
                 && matches!(&step, Step::Store(one) if one.conflicts == one.stored_conflicts);
             (is_idle || (was_whole && list.is_whole())).then_some((survey, step))
@@ -329,8 +329,8 @@ impl People {
         };
 
         let Outcome { draft, stored_conflicts, conflicts, leavers, columns } = outcome;
-        let stakes = survey.stakes.clone();
-        // New rows are masked before the register changes, and released only afterwards.
+        let page_users = survey.page_users.clone();
+        // New rows are masked before the registry changes, and released only afterwards.
         waiting::add_conflicts(&self.list, &stored_conflicts, &conflicts).await.map_err(api_error)?;
         if !self.store_draft(survey, draft, leavers).await? {
             return Ok(false);
@@ -342,9 +342,9 @@ impl People {
         }
 
         *self.last_review.lock() = LastReview {
-            stakes,
+            page_users,
             held_back: held_back(&conflicts),
-            list: Some(directory),
+            list: Some(user_index),
             claimed: BTreeSet::new(),
             columns,
         };
@@ -355,19 +355,19 @@ impl People {
     /// Stores the changed records, and updates the data that names their people. False: the other node was faster.
     async fn store_draft(&self, mut survey: Survey, draft: Draft, leavers: Vec<Address>) -> Result<bool, ApiError> {
         let Draft { records: mut next, linked, .. } = draft;
-        let (registration, register) = (self.registration.clone(), self.register.clone());
+        let (registration, registry) = (self.registration.clone(), self.registry.clone());
         let (survey, next) = run_blocking(move || {
-            for AddressRecord { address, holder, .. } in next.values_mut() {
+            for AddressRecord { address, person, .. } in next.values_mut() {
                 if let Some(registration) = &registration
-                    && holder.subject.is_some()
-                    && holder.binding.is_none()
+                    && person.subject.is_some()
+                    && person.binding.is_none()
                 {
-                    holder.binding = Some(Binding::of_older(address, registration));
+                    person.binding = Some(Binding::of_older(address, registration));
                 }
             }
             next.retain(|address, address_record| add_vacant(&mut survey.address_records, address) != address_record);
             // The commit would fail, and with it the changes of all other people.
-            next.retain(|address, _| survey.stored.contains(address) || !register.is_unreadable(address));
+            next.retain(|address, _| survey.stored.contains(address) || !registry.is_unreadable(address));
             (survey, next)
         })
         .await;
@@ -383,7 +383,7 @@ impl People {
                 let read = if survey.stored.contains(address) { survey.address_records.get(address) } else { None };
                 if stored == read { Ok(Edit::Put(next[address].clone())) } else { Err(Outdated) }
             };
-            match self.register.0.edit_all(&Vec::from_iter(by_key.keys().cloned()), decide).await {
+            match self.registry.0.edit_all(&Vec::from_iter(by_key.keys().cloned()), decide).await {
                 Ok(()) => {}
                 Err(EditError::Rejected(Outdated)) => return Ok(false),
                 Err(error) => return Err(ApiError::failed(error)),
@@ -403,9 +403,9 @@ impl People {
             if book.person_of(&account.name).is_none()
                 && let Some(user) = &account.user
                 && let Some(record) = before.get(&Address::of(user))
-                && matches!(record.holder.state, State::Listed | State::Unchecked)
+                && matches!(record.person.state, State::Listed | State::Unchecked)
             {
-                named.push((account.clone(), record.holder.id.clone()));
+                named.push((account.clone(), record.person.id.clone()));
             }
         }
         self.change_accounts(named, |book, (account, person)| {
@@ -424,8 +424,8 @@ impl People {
     ) -> Result<(), ApiError> {
         let mut leaving: BTreeSet<Address> = BTreeSet::new();
         for (address, record) in next {
-            let former = &before[address].holder;
-            if former.state != State::Vacant && former.id != record.holder.id {
+            let former = &before[address].person;
+            if former.state != State::Vacant && former.id != record.person.id {
                 leaving.insert(address.clone());
             }
         }
@@ -433,10 +433,10 @@ impl People {
             return Ok(());
         }
 
-        let register = self.register.clone();
+        let registry = self.registry.clone();
         let concerned = run_blocking(move || {
             let mut concerned: Vec<Address> = Vec::new();
-            for (address, phone) in phone_records(&register) {
+            for (address, phone) in phone_records(&registry) {
                 if leaving.contains(&address) || phone.favourite_addresses().any(|(_, other)| leaving.contains(&other))
                 {
                     concerned.push(address);
@@ -444,19 +444,19 @@ impl People {
             }
             concerned
         });
-        let person_at = |address: &Address| before.get(address).map(|address_record| address_record.holder.id.clone());
+        let person_at = |address: &Address| before.get(address).map(|address_record| address_record.person.id.clone());
         self.change_records(&concerned.await, |address, phone| phone.name_people(address, person_at)).await
     }
 
     async fn move_accounts(&self) -> Result<(), ApiError> {
-        let register = self.register.clone();
+        let registry = self.registry.clone();
         let book = self.accounts.load()?;
         let moves = run_blocking(move || {
             let mut moves: Vec<(String, PersonId, Option<Address>)> = Vec::new();
             for account in book.accounts() {
                 let Some(person) = book.person_of(&account.name) else { continue };
-                let address = register.address_of(person);
-                if address != account.user.as_deref().map(Address::of) && !register.is_untraceable(person) {
+                let address = registry.address_of(person);
+                if address != account.user.as_deref().map(Address::of) && !registry.is_untraceable(person) {
                     if address.is_none() {
                         info!(account = account.name, "this account ends, because its person was removed");
                     }
@@ -473,23 +473,23 @@ impl People {
 
     /// Moves each record to its person's address, or removes it. Favourites follow their people.
     async fn move_records(&self) -> Result<(), ApiError> {
-        let register = self.register.clone();
+        let registry = self.registry.clone();
         let (arrivals, outdated) = run_blocking(move || {
             let mut arrivals = BTreeMap::new();
             let mut outdated = Vec::new();
-            for (address, phone) in phone_records(&register) {
-                if register.is_unreadable(&address)
-                    || phone.person.as_ref().is_some_and(|person| register.is_untraceable(person))
+            for (address, phone) in phone_records(&registry) {
+                if registry.is_unreadable(&address)
+                    || phone.person.as_ref().is_some_and(|person| registry.is_untraceable(person))
                 {
                     continue;
                 }
-                let mut current = register.own_record(&address, phone.clone());
-                follow_favourites(&register, &mut current);
+                let mut current = registry.own_record(&address, phone.clone());
+                follow_favourites(&registry, &mut current);
                 if current != phone {
                     outdated.push(address.clone());
                 }
                 if let Some(person) = &phone.person
-                    && let Some(home) = register.address_of(person)
+                    && let Some(home) = registry.address_of(person)
                     && home != address
                 {
                     arrivals.insert(home, phone);
@@ -504,9 +504,9 @@ impl People {
         self.change_records(&addresses, |address, phone| {
             match arrivals.get(address) {
                 Some(arrival) if arrival.person != phone.person => *phone = arrival.clone(),
-                _ => *phone = self.register.own_record(address, std::mem::take(phone)),
+                _ => *phone = self.registry.own_record(address, std::mem::take(phone)),
             }
-            follow_favourites(&self.register, phone);
+            follow_favourites(&self.registry, phone);
         })
         .await
     }
@@ -531,16 +531,16 @@ impl People {
     pub(super) async fn change_records(
         &self,
         addresses: &[Address],
-        change: impl Fn(&Address, &mut PersonalPhone) + Sync,
+        change: impl Fn(&Address, &mut UserProfile) + Sync,
     ) -> Result<(), ApiError> {
         for some in addresses.chunks(BATCH) {
             let keys: Vec<Arc<str>> = some.iter().map(|address| personal_phone::key(address.as_str()).into()).collect();
-            let decide = |key: &str, stored: Option<&PersonalPhone>| {
+            let decide = |key: &str, stored: Option<&UserProfile>| {
                 let mut phone = stored.cloned().unwrap_or_default();
                 change(&Address::of(key.trim_start_matches(personal_phone::PREFIX)), &mut phone);
-                Ok::<_, !>(if phone == PersonalPhone::default() { Edit::Remove } else { Edit::Put(phone) })
+                Ok::<_, !>(if phone == UserProfile::default() { Edit::Remove } else { Edit::Put(phone) })
             };
-            self.register.0.edit_all(&keys, decide).await.map_err(ApiError::failed)?;
+            self.registry.0.edit_all(&keys, decide).await.map_err(ApiError::failed)?;
         }
         Ok(())
     }

@@ -20,7 +20,7 @@ use utoipa::ToSchema;
 
 use super::People;
 use super::machine::AddressRecord;
-use super::register::{PREFIX, Register};
+use super::register::{PREFIX, PersonRegistry};
 use crate::accounts::page_refusal::PageRefusal;
 
 /// The most names in the alert.
@@ -87,17 +87,17 @@ struct BoundNames {
 
 impl BoundNames {
     /// Reads every record.
-    fn read(register: &Register) -> Self {
+    fn read(registry: &PersonRegistry) -> Self {
         let mut names = Self::default();
-        for loaded in register.0.load_all::<AddressRecord>(PREFIX) {
-            let AddressRecord { address, holder, ended_names, .. } = match loaded {
+        for loaded in registry.0.load_all::<AddressRecord>(PREFIX) {
+            let AddressRecord { address, person: registered, ended_names, .. } = match loaded {
                 Ok(loaded) => loaded.value,
                 Err(error) => {
                     names.unreadable.push(error.key);
                     continue;
                 }
             };
-            let own = holder.names_in_settings.into_iter().filter(|(_, person)| *person == holder.id);
+            let own = registered.names_in_settings.into_iter().filter(|(_, person)| *person == registered.id);
             names.bound.extend(own.map(|(name, _)| (name, address.clone())));
             names.ended.extend(ended_names.into_iter().map(|name| (name, address.clone())));
         }
@@ -106,12 +106,12 @@ impl BoundNames {
 }
 
 impl People {
-    /// Binds new names, and publishes the front desk. False: the register has changed, so the review must be repeated.
+    /// Binds new names, and publishes the front desk. False: the registry has changed, so the review must be repeated.
     pub(super) async fn review_rights(&self) -> Result<bool, ApiError> {
-        let register = self.register.clone();
-        let BoundNames { bound, ended, unreadable } = run_blocking(move || BoundNames::read(&register)).await;
+        let registry = self.registry.clone();
+        let BoundNames { bound, ended, unreadable } = run_blocking(move || BoundNames::read(&registry)).await;
         let list = self.list.in_use();
-        let is_listed = |address: &Address| list.directory.appearances_of(address.as_str()).next().is_some();
+        let is_listed = |address: &Address| list.user_index.appearances_of(address.as_str()).next().is_some();
         for (name, address) in bound.iter().filter(|(name, _)| !self.rights.names.contains(*name)) {
             // Otherwise the binding stays, because the settings that need it may not have reached this node yet.
             if !is_listed(address) || self.names.resolve(name).await.is_ok_and(|now| now != *address) {
@@ -137,8 +137,8 @@ impl People {
                         .push(format!("the person of {name} has left the user list, and no other one gets the right"));
                 }
                 (_, Ok(address))
-                    if self.register.is_unreadable(&address)
-                        || unreadable.iter().any(|key| self.register.may_hide(key, name)) =>
+                    if self.registry.is_unreadable(&address)
+                        || unreadable.iter().any(|key| self.registry.may_hide(key, name)) =>
                 {
                     problems.push(format!("{name} may belong to a person whose record cannot be read"));
                 }
@@ -163,15 +163,15 @@ impl People {
         if self.serves_alone {
             return Ok(());
         }
-        let bind = |AddressRecord { holder, ended_names, .. }: &mut AddressRecord| {
+        let bind = |AddressRecord { person, ended_names, .. }: &mut AddressRecord| {
             ended_names.remove(name);
             if is_bound {
-                holder.names_in_settings.insert(name.to_owned(), holder.id.clone());
+                person.names_in_settings.insert(name.to_owned(), person.id.clone());
             } else {
-                holder.names_in_settings.remove(name);
+                person.names_in_settings.remove(name);
             }
             Ok::<_, !>(())
         };
-        self.register.edit(std::slice::from_ref(address), bind).await.map_err(ApiError::failed)
+        self.registry.edit(std::slice::from_ref(address), bind).await.map_err(ApiError::failed)
     }
 }

@@ -11,7 +11,7 @@ use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::store::RecordBody;
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_proto::machine::person_id::{Address, PersonId};
-use lyncpin_proto::machine::personal_phone::PersonalPhone;
+use lyncpin_proto::machine::personal_phone::UserProfile;
 use lyncpin_users::identity::{Answer, AnsweredView, IdentityConflict, summary};
 use lyncpin_users::source_rows::SourceRow;
 use lyncpin_users::{api_error, waiting, write_records};
@@ -39,7 +39,7 @@ struct Answered {
     record: AddressRecord,
     entries: Vec<SourceRow>,
     /// `None`: the person has not ended.
-    ended: Option<(Vec<Account>, PersonalPhone)>,
+    ended: Option<(Vec<Account>, UserProfile)>,
     /// The people who have begun with the waiting rows.
     newcomers: Vec<PersonId>,
 }
@@ -68,13 +68,13 @@ impl People {
         if answered.is_empty() {
             return apply.await;
         }
-        let asked: BTreeSet<PersonId> = conflicts.iter().map(|one| self.register.person_at(&one.address)).collect();
+        let asked: BTreeSet<PersonId> = conflicts.iter().map(|one| self.registry.person_at(&one.address)).collect();
         let saved = self.before_answers(answered).await?;
         apply.await?;
 
         let mut records = BTreeMap::new();
         for (number, mut one) in saved.into_iter().enumerate() {
-            let people = one.conflict.candidates.iter().map(|(address, _)| self.register.person_at(address));
+            let people = one.conflict.candidates.iter().map(|(address, _)| self.registry.person_at(address));
             one.newcomers = people.filter(|person| !asked.contains(person)).collect();
             records.insert(format!("{PREFIX}{}/{number}", one.request.id).into(), Some(one));
         }
@@ -85,7 +85,7 @@ impl People {
 
     async fn before_answers(&self, answered: &[(IdentityConflict, Answer)]) -> Result<Vec<Answered>, ApiError> {
         let mut at_ms = self.clock.now().0;
-        while self.register.0.store().read(&format!("{PREFIX}{at_ms:012x}/0")).is_some() {
+        while self.registry.0.store().read(&format!("{PREFIX}{at_ms:012x}/0")).is_some() {
             at_ms += 1;
         }
         let request = AnsweredView { id: format!("{at_ms:012x}"), message: summary(answered), at_ms };
@@ -100,7 +100,7 @@ impl People {
         let mut saved = Vec::new();
         for (conflict, answer) in answered {
             let address = &conflict.address;
-            info!(person = %self.register.person_at(address), ?answer, "an administrator has answered who a person is");
+            info!(person = %self.registry.person_at(address), ?answer, "an administrator has answered who a person is");
             let mut ended = None;
             if *answer == Answer::Successor {
                 ended = Some((accounts.remove(address).unwrap_or_default(), self.record_at(address)?));
@@ -108,7 +108,7 @@ impl People {
             saved.push(Answered {
                 request: request.clone(),
                 conflict: conflict.clone(),
-                record: self.register.address_record(address),
+                record: self.registry.address_record(address),
                 entries: entries.remove(address).unwrap_or_default(),
                 ended,
                 newcomers: Vec::new(),
@@ -119,7 +119,7 @@ impl People {
 
     /// The requests that can be undone, the latest first.
     pub(super) fn recent_answers(&self) -> Vec<AnsweredView> {
-        let records = &self.register.0;
+        let records = &self.registry.0;
         let firsts = records.store().scan(PREFIX).into_iter().rev().filter(|record| record.key.ends_with("/0"));
         let loaded = firsts.take(OFFERED_MAX).filter_map(|record| records.load::<Answered>(&record.key).ok()?);
         loaded.map(|stored| stored.value.request).collect()
@@ -131,14 +131,14 @@ impl People {
     }
 
     async fn forget_answers(&self, is_meant: impl Fn(&str) -> bool) -> Result<(), ApiError> {
-        let stored = self.register.0.store().scan(PREFIX).into_iter();
+        let stored = self.registry.0.store().scan(PREFIX).into_iter();
         let removals = stored.filter(|record| is_meant(&record.key)).map(|record| (record.key, None)).collect();
         write_records::<Answered>(&self.list, &removals, BATCH).await.map_err(api_error)
     }
 
     /// Undoes the answers of one request. It may be repeated after an error.
     pub(super) async fn undo(&self, id: &str) -> Result<Done, ApiError> {
-        let (records, prefix) = (self.register.0.clone(), format!("{PREFIX}{id}/"));
+        let (records, prefix) = (self.registry.0.clone(), format!("{PREFIX}{id}/"));
         let loading = run_blocking(move || records.load_all::<Answered>(&prefix).flatten().collect::<Vec<_>>());
         let saved: Vec<Answered> = loading.await.into_iter().map(|stored| stored.value).collect();
         let Some(first) = saved.first() else { return Err(ApiError::refused(UndoError::Unknown { id: id.into() })) };
@@ -147,13 +147,13 @@ impl People {
         let mut vacated = BTreeSet::new();
         let mut conflicts = Vec::new();
         for Answered { conflict, record, newcomers, .. } in &saved {
-            decisions.insert(record.holder.id.clone(), Decision::Returns(Box::new(record.clone())));
+            decisions.insert(record.person.id.clone(), Decision::Returns(Box::new(record.clone())));
             for person in newcomers {
                 decisions.insert(person.clone(), Decision::HasLeft);
             }
             if conflict.is_of_import() {
                 vacated.extend(
-                    newcomers.iter().chain([&record.holder.id]).filter_map(|one| self.register.address_of(one)),
+                    newcomers.iter().chain([&record.person.id]).filter_map(|one| self.registry.address_of(one)),
                 );
             }
             conflicts.push(IdentityConflict { is_held_back: true, ..conflict.clone() });
@@ -180,11 +180,11 @@ impl People {
     /// Refuses to undo a later removal, or to take an address from a person whom the answers did not concern.
     fn check_undo(&self, saved: &[Answered], concerned: &BTreeMap<PersonId, Decision>) -> Result<(), ApiError> {
         for Answered { conflict, record, ended, .. } in saved {
-            let present = self.register.address_record(&record.address).holder;
-            let has_entries = self.list.in_use().directory.appearances_of(record.address.as_str()).next().is_some();
-            let has_kept_rows = present.state == State::Listed && present.description == record.holder.description;
+            let present = self.registry.address_record(&record.address).person;
+            let has_entries = self.list.in_use().user_index.appearances_of(record.address.as_str()).next().is_some();
+            let has_kept_rows = present.state == State::Listed && present.description == record.person.description;
             let is_taken = has_entries && !has_kept_rows && !concerned.contains_key(&present.id);
-            if is_taken || (ended.is_none() && self.register.address_of(&record.holder.id).is_none()) {
+            if is_taken || (ended.is_none() && self.registry.address_of(&record.person.id).is_none()) {
                 return Err(ApiError::refused(UndoError::Changed { person: conflict.before.to_string() }));
             }
         }
@@ -192,7 +192,7 @@ impl People {
     }
 
     async fn return_access(&self, Answered { record, ended, .. }: &Answered) -> Result<(), ApiError> {
-        let Some(address) = self.register.address_of(&record.holder.id) else { return Ok(()) };
+        let Some(address) = self.registry.address_of(&record.person.id) else { return Ok(()) };
         let Some((mut accounts, phone)) = ended.clone() else { return Ok(()) };
         for account in &mut accounts {
             account.user = Some(address.sip());

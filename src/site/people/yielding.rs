@@ -1,4 +1,4 @@
-//! An entered person yields to the users file or Active Directory, unless the entry is an exception.
+//! A manual user yields to the users file or Active Directory, unless the entry is an exception.
 //!
 //! | [`compare`] finds the person there | the entry |
 //! |---|---|
@@ -14,12 +14,12 @@ use lyncpin_proto::machine::user_list::Source;
 use lyncpin_users::UserList;
 use lyncpin_users::files::is_generated;
 use lyncpin_users::identity::{
-    Description, Extent, MatchResult, Person, IdentityConflict, Resemblances, Rows, Stake, WithoutRow, compare,
+    Description, Extent, MatchResult, Person, IdentityConflict, Resemblances, Rows, InheritedData, WithoutRow, compare,
 };
 use lyncpin_users::routes::import::is_same_line;
 use lyncpin_users::source_rows::{self, SourceRow};
 
-use super::machine::{Holder, State};
+use super::machine::{RegisteredPerson, State};
 use super::moves::{Decision, Draft};
 use super::review::Context;
 
@@ -50,35 +50,35 @@ fn describe(rows: &[SourceRow]) -> Description {
     description
 }
 
-/// The rows of the other sources that share a fact with an entered person, and the entries of those people.
+/// The rows of the other sources that share a fact with a manual user, and the entries of those people.
 fn similar_rows(list: &UserList) -> (RowsByAddress, RowsByAddress) {
-    let (mut entered, mut others) = (RowsByAddress::new(), RowsByAddress::new());
-    if source_rows::entered(list).next().is_none() || other_sources(list).next().is_none() {
-        return (entered, others);
+    let (mut manual, mut others) = (RowsByAddress::new(), RowsByAddress::new());
+    if source_rows::manual_rows(list).next().is_none() || other_sources(list).next().is_none() {
+        return (manual, others);
     }
     let mut addresses = Vec::new();
-    let similar = Resemblances::new(source_rows::entered(list).enumerate().map(|(at, entry)| {
+    let similar = Resemblances::new(source_rows::manual_rows(list).enumerate().map(|(at, entry)| {
         addresses.push(entry.address());
         (at, Description { address: Some(entry.address()), ..entry.description() })
     }));
     for row in other_sources(list) {
         let found = similar.find(&Description { address: Some(row.address()), ..row.description() });
         if !found.is_empty() {
-            entered.extend(found.into_iter().map(|at| (addresses[at].clone(), Vec::new())));
+            manual.extend(found.into_iter().map(|at| (addresses[at].clone(), Vec::new())));
             others.entry(row.address()).or_default().push(row);
         }
     }
-    for entry in source_rows::entered(list) {
-        if let Some(entries) = entered.get_mut(&entry.address()) {
+    for entry in source_rows::manual_rows(list) {
+        if let Some(entries) = manual.get_mut(&entry.address()) {
             entries.push(entry);
         }
     }
-    (entered, others)
+    (manual, others)
 }
 
-fn listed_holder<'d>(draft: &'d Draft, address: &Address) -> Option<&'d Holder> {
-    let holder = &draft.records.get(address)?.holder;
-    (holder.state == State::Listed).then_some(holder)
+fn listed_person<'d>(draft: &'d Draft, address: &Address) -> Option<&'d RegisteredPerson> {
+    let person = &draft.records.get(address)?.person;
+    (person.state == State::Listed).then_some(person)
 }
 
 /// Whether these rows give the same phone and line as an entry.
@@ -119,21 +119,21 @@ fn yielding_person(
     draft: &Draft,
 ) -> Option<Person> {
     let address = entries.first()?.address();
-    let holder = listed_holder(draft, &address);
+    let registered = listed_person(draft, &address);
     if entries.iter().any(|entry| entry.is_exception == Some(true)) {
         return None;
     }
     // Without a description, nothing shows that the two are one person.
-    if holder.is_some_and(|holder| holder.description.is_none()) {
+    if registered.is_some_and(|registered| registered.description.is_none()) {
         return None;
     }
 
     let person = Person {
         address: address.clone(),
         description: describe(entries),
-        stake: draft.records.get(&address).map_or(Stake::Nothing, |record| context.stakes.get(record)),
+        inherited_data: draft.records.get(&address).map_or(InheritedData::Nothing, |record| context.page_users.get(record)),
         without_row: WithoutRow::Stays,
-        colleagues: holder.map(|holder| draft.colleagues_of(holder)).unwrap_or_default(),
+        colleagues: registered.map(|registered| draft.colleagues_of(registered)).unwrap_or_default(),
         conflict_kind: context.conflict_kinds.get(&address).copied(),
         ..Person::default()
     };
@@ -141,7 +141,7 @@ fn yielding_person(
 
     let at_address = |rows: &[SourceRow]| Description { address: Some(address.clone()), ..describe(rows) };
     let is_identified = at_address(entries).shared_key(&at_address(rows)).is_some();
-    let had_other_source = holder.map(|holder| holder.marks.domain.is_some() || holder.marks.in_file.is_some());
+    let had_other_source = registered.map(|registered| registered.marks.domain.is_some() || registered.marks.in_file.is_some());
     // An unmarked entry that differs is an exception, unless the other source has come later.
     let is_unmarked = entries.iter().any(|entry| entry.is_exception.is_none());
     let is_copy = is_identified && entries.iter().all(|entry| has_phone_of(rows, entry));
@@ -157,17 +157,17 @@ fn yielding_person(
 
 impl Yielding {
     pub fn find(list: &UserList, context: &Context, draft: &Draft) -> Self {
-        let (entered, others) = similar_rows(list);
+        let (manual, others) = similar_rows(list);
         let mut people = Vec::new();
-        for (address, entries) in &entered {
+        for (address, entries) in &manual {
             people.extend(yielding_person(entries, others.get(address), context, draft));
         }
         let mut rows = Vec::new();
         for (address, of_address) in &others {
             let is_compared = people.binary_search_by(|person| person.address.cmp(address)).is_ok();
             // The rows of a known person neither wait nor match another person.
-            let is_known = listed_holder(draft, address).is_some() || context.last.claimed.contains(address);
-            if is_compared || (!is_known && !entered.contains_key(address)) {
+            let is_known = listed_person(draft, address).is_some() || context.last.claimed.contains(address);
+            if is_compared || (!is_known && !manual.contains_key(address)) {
                 let are_established = context.is_new(address) != Some(true);
                 rows.push(Rows {
                     address: address.clone(),
@@ -178,11 +178,11 @@ impl Yielding {
             }
         }
 
-        let entered_count = list.in_use().counts.get(&Source::Entered).copied().unwrap_or_default();
-        let comparison = compare(&people, &rows, Extent { people_count: entered_count, changed_count: 0 });
+        let manual_count = list.in_use().counts.get(&Source::Manual).copied().unwrap_or_default();
+        let comparison = compare(&people, &rows, Extent { people_count: manual_count, changed_count: 0 });
         let mut yielding = Self::default();
         for (person, result) in people.iter().zip(&comparison.results) {
-            let entries = &entered[&person.address];
+            let entries = &manual[&person.address];
             match result {
                 MatchResult::Same(own) => {
                     let own = &rows[own[0]];
@@ -190,7 +190,7 @@ impl Yielding {
                     if yielding.give_way(person, entries, own, &others[&own.address])
                         && let Some(record) = draft.records.get(&person.address)
                     {
-                        yielding.decisions.insert(record.holder.id.clone(), Decision::IsAt(own.address.clone()));
+                        yielding.decisions.insert(record.person.id.clone(), Decision::IsAt(own.address.clone()));
                     }
                 }
                 MatchResult::HeldBack(_) => {}
@@ -200,7 +200,7 @@ impl Yielding {
         }
 
         for mut conflict in comparison.conflicts.into_values() {
-            // Only the register can remember an answer.
+            // Only the registry can remember an answer.
             if !conflict.is_held_back || !draft.records.contains_key(&conflict.address) {
                 continue;
             }

@@ -49,8 +49,8 @@ impl PhoneCheck {
     /// Waits until `phone` rings for a call from the outside number `typed`.
     pub(super) async fn test_caller(&self, link: &str, phone: String, typed: &str) -> Result<CallerTestView, ApiError> {
         let (config, _) = self.link_tests.link(link)?;
-        let rules = self.node.rules.load_full();
-        let numbers = rules.numbers(link);
+        let session_config = self.node.session_config.load_full();
+        let numbers = session_config.numbers(link);
         let expected = to_e164(numbers.plan, typed).map_err(ApiError::refused)?;
         let ending = expected.number[expected.number.len() - COMPARED_DIGITS..].to_owned();
         let running = self.link_tests.running(link);
@@ -72,7 +72,7 @@ impl PhoneCheck {
     /// `None`: the callers of this link's phone system fit the dial plan.
     pub(super) fn caller_form_alert(&self, link: &LinkEntry) -> Option<Alert> {
         let Misfits { count, total, suggested } = self.node.recent_callers.misfits(link.system.as_deref())?;
-        let stated = self.node.rules.load().numbers(&link.name).plan.caller_numbers();
+        let stated = self.node.session_config.load().numbers(&link.name).plan.caller_numbers();
         let problem = match stated {
             CallerNumbers::Unknown => "are not in national format, and the dial plan states no other form".to_owned(),
             _ => format!("are not {}, as the dial plan states", describe(stated)),

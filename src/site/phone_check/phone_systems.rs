@@ -32,10 +32,10 @@ type Mails = BTreeMap<String, Result<String, &'static str>>;
 impl PhoneCheck {
     /// The default one first.
     pub(crate) fn list(&self) -> Vec<PhoneSystemView> {
-        let rules = self.node.rules.load();
+        let config = self.node.session_config.load();
         let mut systems: BTreeMap<Option<String>, Vec<String>> = BTreeMap::new();
         for link in self.node.links.iter() {
-            systems.entry(rules.systems.get(&link.name).cloned()).or_default().push(link.name.clone());
+            systems.entry(config.systems.get(&link.name).cloned()).or_default().push(link.name.clone());
         }
         systems.into_iter().map(|(system, links)| PhoneSystemView { system, links }).collect()
     }
@@ -50,11 +50,11 @@ impl PhoneCheck {
         let users = self.users.clone();
         let book = spawn_blocking(move || users.phone_book()).await;
         let users = self.users.clone();
-        let without_address = spawn_blocking(move || users.entered_without_address()).await.unwrap_or_default();
+        let without_address = spawn_blocking(move || users.manual_without_address()).await.unwrap_or_default();
         let in_use = self.users.in_use();
         let book = book.unwrap_or_else(|_| self.users.phone_book_at_hand());
         let view = |NamedPhone { device, name, number }| {
-            let user = in_use.directory.entries_of_device(&device, system.as_deref()).next();
+            let user = in_use.user_index.entries_of_device(&device, system.as_deref()).next();
             let used_by = user.map(|user| book.name_of(user.sip).unwrap_or(user.sip).to_owned());
             let (mail, mail_omitted_because) = match mails.get(&number) {
                 Some(Ok(mail)) => (mail.clone(), String::new()),
@@ -76,8 +76,8 @@ impl PhoneCheck {
         source: Source,
     ) -> Result<Done, ApiError> {
         let (link, _) = self.link_tests.link(&link)?;
-        let rules = self.node.rules.load_full();
-        let number = digits_to_dial(rules.numbers(&link.name), &number, source).map_err(ApiError::refused)?;
+        let config = self.node.session_config.load_full();
+        let number = digits_to_dial(config.numbers(&link.name), &number, source).map_err(ApiError::refused)?;
         let running = self.link_tests.running(&link.name);
         self.link_tests.exclusively(move || place_call(link, running, phone, number)).await?.map_err(refused)?;
         Ok(Done::new("the call was placed. If the calling phone rings first, pick it up"))

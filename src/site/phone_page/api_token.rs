@@ -8,7 +8,7 @@ use lyncpin_admin::http::json_body::RequestBody;
 use lyncpin_admin::view::Done;
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::store::kinds::READ_TOKENS_KEY;
-use lyncpin_proto::machine::api_token::{ApiToken, TokenHolder, TokenRefusal, TokenScope, Tokens};
+use lyncpin_proto::machine::api_token::{ApiToken, TokenOwner, TokenRefusal, TokenScope, Tokens};
 use lyncpin_proto::machine::personal_phone::PhoneSignIn;
 
 use super::PhonePage;
@@ -66,8 +66,8 @@ pub(crate) async fn issue(
     let id = hashed_token(&token);
     let book = SiteAccounts::of(node)?.load()?;
     let address = user.clone();
-    let holder = sign_in.map(TokenHolder::from);
-    let stored = ApiToken { id: id.clone(), name: name.trim().to_owned(), scope, created_ms: now_ms(), holder };
+    let owner = sign_in.map(TokenOwner::from);
+    let stored = ApiToken { id: id.clone(), name: name.trim().to_owned(), scope, created_ms: now_ms(), owner };
     let add = move |tokens: &mut Tokens| {
         if let Some(user) = &address {
             tokens.all.retain(|token| !has_ended(&book, user, token));

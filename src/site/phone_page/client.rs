@@ -13,7 +13,7 @@ use lyncpin_node::client::{CallView, Phase, RccUser, Reply, SignInError};
 use lyncpin_node::clock::now_ms;
 use lyncpin_proto::csta::{Features, MonitorObject, Outcome, Service};
 use lyncpin_proto::machine::directory::Appearance;
-use lyncpin_proto::machine::personal_phone::{Choice, PersonalPhone};
+use lyncpin_proto::machine::personal_phone::{Choice, UserProfile};
 use parking_lot::{Mutex, Once};
 use tokio::sync::{Notify, OnceCell, watch};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
@@ -210,7 +210,7 @@ impl PhoneClient {
         }
 
         // A session follows a choice by itself, but not a change of the list of users.
-        let user_list = phones.node.rules.load().directory.clone();
+        let user_list = phones.node.session_config.load().user_index.clone();
         let choice = Some(Choice::of(&own));
         let is_new_choice = user_list.entry_of(&self.user, &Choice::of(&controlled)).is_some()
             && phones.record(&self.user).chosen == choice
@@ -550,7 +550,7 @@ impl PhoneClient {
     }
 
     /// Adds the phone's calls and settings to the view, if there is a session.
-    fn add_session_view(&self, phones: &PhonePage, state: &mut State, record: &PersonalPhone, view: &mut PhoneView) {
+    fn add_session_view(&self, phones: &PhonePage, state: &mut State, record: &UserProfile, view: &mut PhoneView) {
         let Some(session) = &state.session else { return };
         let seen = session.view();
 

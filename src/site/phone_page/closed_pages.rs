@@ -7,7 +7,7 @@ use std::time::Duration;
 use lyncpin_node::actor::personal_phone::{PREFIX, key};
 use lyncpin_node::runtime::{polls, spawn_blocking};
 use lyncpin_node::store::changes::Changed;
-use lyncpin_proto::machine::personal_phone::PersonalPhone;
+use lyncpin_proto::machine::personal_phone::UserProfile;
 use tokio::time::{Instant, sleep, timeout};
 use tracing::warn;
 
@@ -48,7 +48,7 @@ impl PhonePage {
 
     /// After a change of the users, accounts or contacts, each client checks whether it may keep its phone, and shows it.
     pub(super) async fn follow_rights(&self) -> ! {
-        let present = || (self.node.rules.load().directory.clone(), self.accounts.load().unwrap_or_default());
+        let present = || (self.node.session_config.load().user_index.clone(), self.accounts.load().unwrap_or_default());
         let (mut users, mut book) = present();
         let mut names = Arc::downgrade(&self.users.phone_book_at_hand());
         let mut front_desk = self.people.rights.front_desk();
@@ -74,7 +74,7 @@ impl PhonePage {
     }
 
     /// A client leaves its phone when its person leaves the address, and returns with the person. Ends with the store.
-    pub(super) async fn follow_register(&self) {
+    pub(super) async fn follow_registry(&self) {
         let mut changes = self.node.records.follow(register::PREFIX);
         while let Some(changed) = changes.next().await {
             match changed {
@@ -129,10 +129,10 @@ impl PhonePage {
     }
 
     /// The records of all people, each with its user.
-    async fn all_records(&self) -> Vec<(String, PersonalPhone)> {
+    async fn all_records(&self) -> Vec<(String, UserProfile)> {
         let records = self.node.records.clone();
         let reading = spawn_blocking(move || {
-            let all = records.load_all::<PersonalPhone>(PREFIX).filter_map(Result::ok);
+            let all = records.load_all::<UserProfile>(PREFIX).filter_map(Result::ok);
             all.map(|loaded| (format!("sip:{}", loaded.key.trim_start_matches(PREFIX)), loaded.value)).collect()
         });
         reading.await.unwrap_or_default()

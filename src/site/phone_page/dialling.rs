@@ -16,7 +16,7 @@ use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_node::store::RecordBody;
 use lyncpin_node::store::kinds::RecordType;
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::transaction::fingerprint;
 use serde::{Deserialize, Serialize};
 
@@ -92,7 +92,7 @@ impl PhonePage {
         number: &str,
         key: Option<DialKey>,
         id: Option<&str>,
-        deadline: Moment,
+        deadline: Timestamp,
     ) -> Result<Option<String>, PhoneCommandError> {
         let command = PhoneCommand::Call { number: checked(number)?.to_owned() };
         let record = format!("{PREFIX}{:016x}", fingerprint(personal_phone::key(&client.user).as_bytes()));

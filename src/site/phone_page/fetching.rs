@@ -38,8 +38,8 @@ impl PhonePage {
     fn server_of_number(&self, user: &str, number: &str, call: Option<&str>) -> Result<Option<String>, PhoneErrorCode> {
         let Ok(phone) = self.own_phone(user) else { return Ok(None) };
         let Some(link) = self.link_of(&phone) else { return Ok(None) };
-        let rules = self.node.rules.load();
-        let numbers = rules.numbers(&link.name);
+        let config = self.node.session_config.load();
+        let numbers = config.numbers(&link.name);
         let Ok(digits) = numbers.dialled(number) else { return Ok(None) };
         let are_separate = desks::are_separate(&self.node, phone.system.as_deref());
         let desks = desks::of_phone(&self.node, &phone);
@@ -82,7 +82,7 @@ impl PhonePage {
 /// The device of the colleague whose call these digits pick up.
 fn picked_up<'a>(link: &Cti, numbers: Numbers<'a>, digits: &str) -> Option<&'a str> {
     let extension = digits.strip_prefix(link.pickup_code.as_deref()?)?;
-    numbers.directory.device_of_number(&numbers.shown(extension), numbers.system)
+    numbers.user_index.device_of_number(&numbers.shown(extension), numbers.system)
 }
 
 /// The servers through which a device rings. If one of them has `call`, the others are left out.

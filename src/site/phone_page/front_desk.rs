@@ -82,8 +82,8 @@ impl PhonePage {
             && let Some(link) = self.link_of(&phone)
             && let Some(code) = code(link)
         {
-            let rules = self.node.rules.load();
-            return match extension(&rules.numbers(&link.name), colleague) {
+            let config = self.node.session_config.load();
+            return match extension(&config.numbers(&link.name), colleague) {
                 Some(extension) => Ok(format!("{code}{extension}")),
                 None => Err(PhoneErrorCode::InvalidNumber.refused()),
             };
@@ -95,12 +95,12 @@ impl PhonePage {
     pub(super) fn is_ringing_at(&self, user: &str, colleague: &str, call: &str) -> bool {
         let Ok(phone) = self.own_phone(user) else { return false };
         let Some(link) = self.link_of(&phone) else { return false };
-        let rules = self.node.rules.load();
-        let numbers = rules.numbers(&link.name);
+        let config = self.node.session_config.load();
+        let numbers = config.numbers(&link.name);
         let Some(extension) = extension(&numbers, colleague) else { return false };
-        let device = numbers.directory.device_of_number(&numbers.shown(&extension), numbers.system);
+        let device = numbers.user_index.device_of_number(&numbers.shown(&extension), numbers.system);
         let Some(device) = device else { return false };
-        let mut people = numbers.directory.entries_of_device(device, numbers.system);
+        let mut people = numbers.user_index.entries_of_device(device, numbers.system);
         people.any(|entry| self.ringing_at(entry.sip, user).0.as_deref() == Some(call))
     }
 
@@ -121,7 +121,7 @@ impl PhonePage {
     /// The queues to which each person's phone is logged in at a server that can ring it, by the key of the person. While a phone system cannot be
     /// reached, its last list counts. The front desk has every queue.
     pub(super) fn queues_by_member(&self) -> BTreeMap<String, Vec<Owner>> {
-        let users = self.node.rules.load().directory.clone();
+        let users = self.node.session_config.load().user_index.clone();
         let mut queues: BTreeMap<String, Vec<Owner>> = BTreeMap::new();
         for link in self.node.links.iter().filter(|link| self.systems.contains_key(&link.system)) {
             let system = link.system.as_deref();
@@ -151,7 +151,7 @@ impl PhonePage {
         let system = phone.system.as_deref();
         let mut ringing = BTreeSet::new();
         if desks::are_separate(&self.node, system) {
-            let users = self.node.rules.load().directory.clone();
+            let users = self.node.session_config.load().user_index.clone();
             for device in desks::of_phone(&self.node, phone).iter().flat_map(|desk| desk.link.ringing.devices()) {
                 ringing.extend(users.entries_of_device(&device, system).filter_map(|entry| user_hash(entry.sip)));
             }
@@ -176,8 +176,8 @@ impl PhonePage {
             ..FrontDeskView::default()
         };
         let desks = desks::of_phone(&self.node, phone);
-        let rules = self.node.rules.load();
-        let numbers = rules.numbers(&link.name);
+        let config = self.node.session_config.load();
+        let numbers = config.numbers(&link.name);
         let sees_callers = self.sees_all_callers(user);
         let is_known = |waiting: &WaitingCaller| waiting.known_to.contains(&phone.device);
         let caller = |waiting @ WaitingCaller { party, since, .. }: &WaitingCaller| {
@@ -249,8 +249,8 @@ impl<'a> Agent<'a> {
     /// The server that decides the phone's state in a queue. The phone counts as logged out or paused only if no server
     /// would ring it.
     pub fn membership(&self, name: &str) -> Option<(&'a Desk<'a>, &'a Queue, &'a QueueMember)> {
-        let Numbers { directory, system, .. } = self.numbers;
-        let is_own = |member: &&QueueMember| directory.device_of_number(&member.phone, system) == Some(self.device);
+        let Numbers { user_index, system, .. } = self.numbers;
+        let is_own = |member: &&QueueMember| user_index.device_of_number(&member.phone, system) == Some(self.device);
         let with_phone = self.desks.iter().filter(|desk| desk.is_own || desk.phone >= Presence::Served);
         let memberships = with_phone.filter_map(|desk| {
             let queue = queue_at(desk, name)?;
@@ -320,6 +320,6 @@ fn queue_number(queue: &Queue, reported: Option<&str>, configured: Option<&str>)
 fn extension(numbers: &Numbers<'_>, colleague: &str) -> Option<String> {
     let dialled = numbers.dialled(colleague).ok()?;
     let line = Tel::parse(&numbers.shown(&dialled)).ok()?;
-    let is_colleague = numbers.directory.device_of(&line, numbers.system).is_some();
+    let is_colleague = numbers.user_index.device_of(&line, numbers.system).is_some();
     (is_colleague && is_dialable(&dialled)).then_some(dialled)
 }

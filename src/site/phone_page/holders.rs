@@ -1,15 +1,15 @@
-//! Compares people's records with Active Directory: sign-ins end with their account, and belongings follow it.
+//! Compares people's records with Active Directory: sign-ins end with their account, and preferences follow it.
 //!
 //! If a domain account no longer has a record's address, the record releases that account. The exception is a holder
-//! who is still in the user list, because the register of people then moves the whole record. A token ends with
+//! who is still in the user list, because the person registry then moves the whole record. A token ends with
 //! the sign-ins of its account, but is only suspended while the account cannot be checked.
 
 use std::collections::BTreeSet;
 
 use lyncpin_node::actor::personal_phone::key;
 use lyncpin_proto::machine::access::AccountStatus;
-use lyncpin_proto::machine::api_token::{ApiToken, TokenHolder, Tokens};
-use lyncpin_proto::machine::personal_phone::{PersonalPhone, PhoneAccount, PhoneSignIn};
+use lyncpin_proto::machine::api_token::{ApiToken, TokenOwner, Tokens};
+use lyncpin_proto::machine::personal_phone::{UserProfile, PhoneAccount, PhoneSignIn};
 use lyncpin_users::active_directory::{DomainAccount, Person};
 use tracing::{info, warn};
 
@@ -18,53 +18,53 @@ use crate::accounts::domain_sign_ins::{Check, Review};
 use crate::accounts::phone_problem::PhoneError;
 
 /// The domain accounts that have something to lose at this address. The holder gets its call-backs even while signed out.
-fn holders_of(phone: &PersonalPhone) -> impl Iterator<Item = &str> {
-    phone.domain_holder().into_iter().chain(with_access(phone))
+fn owners_of(profile: &UserProfile) -> impl Iterator<Item = &str> {
+    profile.domain_owner().into_iter().chain(with_access(profile))
 }
 
 /// The domain accounts that have a sign-in or a token.
-fn with_access(phone: &PersonalPhone) -> impl Iterator<Item = &str> {
-    let signed_in = phone.sign_ins(now_ms()).filter_map(|sign_in| sign_in.account.domain());
-    signed_in.chain(phone.tokens.all.iter().filter_map(ApiToken::domain))
+fn with_access(profile: &UserProfile) -> impl Iterator<Item = &str> {
+    let signed_in = profile.sign_ins(now_ms()).filter_map(|sign_in| sign_in.account.domain());
+    signed_in.chain(profile.tokens.all.iter().filter_map(ApiToken::domain))
 }
 
 /// The domain account behind the sign-ins and tokens that came through the provider.
-fn provided_account(phone: &PersonalPhone) -> Option<&str> {
-    if !phone.has_provided_access() {
+fn provided_account(profile: &UserProfile) -> Option<&str> {
+    if !profile.has_provided_access() {
         return None;
     }
-    phone.provided.as_ref()?.domain.as_deref()
+    profile.provided.as_ref()?.domain.as_deref()
 }
 
 /// All domain accounts that a record depends on.
-fn accounts_of(phone: &PersonalPhone) -> impl Iterator<Item = &str> {
-    let set_aside = phone.set_aside().iter().map(|belongings| belongings.id.as_str());
-    holders_of(phone).chain(set_aside).chain(provided_account(phone))
+fn accounts_of(profile: &UserProfile) -> impl Iterator<Item = &str> {
+    let set_aside = profile.set_aside().iter().map(|preferences| preferences.id.as_str());
+    owners_of(profile).chain(set_aside).chain(provided_account(profile))
 }
 
 /// Whether a record names no account as its holder, and no domain account has access to it.
-fn is_unheld(phone: &PersonalPhone) -> bool {
-    phone.domain_holder().is_none() && phone.local_holders().count() == 0 && holders_of(phone).count() == 0
+fn is_unowned(profile: &UserProfile) -> bool {
+    profile.domain_owner().is_none() && profile.local_owners().count() == 0 && owners_of(profile).count() == 0
 }
 
 /// Whether the review of the domain accounts ends this sign-in.
-fn has_ended(sign_in: &PhoneSignIn, phone: &PersonalPhone, review: &Review) -> bool {
+fn has_ended(sign_in: &PhoneSignIn, profile: &UserProfile, review: &Review) -> bool {
     match &sign_in.account {
         PhoneAccount::Domain(id) => !review.keeps(id, sign_in.began_ms, sign_in.password_set_ms),
         PhoneAccount::Provider => {
-            provided_account(phone).is_some_and(|id| !review.keeps_provided(id, sign_in.password_set_ms))
+            provided_account(profile).is_some_and(|id| !review.keeps_provided(id, sign_in.password_set_ms))
         }
         // Each request compares it with its account.
         PhoneAccount::Local { .. } => false,
     }
 }
 
-fn set_suspended(phone: &mut PersonalPhone, token: &ApiToken, is_suspended: bool) {
-    for stored in &mut phone.tokens.all {
+fn set_suspended(profile: &mut UserProfile, token: &ApiToken, is_suspended: bool) {
+    for stored in &mut profile.tokens.all {
         if stored.id == token.id
-            && let Some(holder) = &mut stored.holder
+            && let Some(owner) = &mut stored.owner
         {
-            holder.is_suspended = is_suspended;
+            owner.is_suspended = is_suspended;
         }
     }
 }
@@ -94,35 +94,35 @@ impl PhonePage {
     }
 
     /// `records`: all of them, each with its user.
-    pub(super) async fn check_accounts(&self, records: &[(String, PersonalPhone)]) {
+    pub(super) async fn check_accounts(&self, records: &[(String, UserProfile)]) {
         let call_backs = self.call_backs_of_accounts();
-        let mut ids: BTreeSet<&str> = records.iter().flat_map(|(_, phone)| accounts_of(phone)).collect();
+        let mut ids: BTreeSet<&str> = records.iter().flat_map(|(_, profile)| accounts_of(profile)).collect();
         for by_account in call_backs.values() {
             ids.extend(by_account.keys().map(String::as_str));
         }
         let ids: Vec<String> = ids.into_iter().map(str::to_owned).collect();
-        let is_anybody_signed_in = records.iter().any(|(_, phone)| with_access(phone).next().is_some());
+        let is_anybody_signed_in = records.iter().any(|(_, profile)| with_access(profile).next().is_some());
         let review = match &self.domain {
             Some(domain) => domain.review(Check::PhoneAccounts, &ids, &[], is_anybody_signed_in).await,
             None => Review::without_domain(),
         };
 
-        for (user, phone) in records {
+        for (user, profile) in records {
             if self.is_in_doubt(user) {
                 continue;
             }
             let checked = async {
-                self.adopt(user, phone).await?;
-                self.review_provided(user, phone).await?;
+                self.adopt(user, profile).await?;
+                self.review_provided(user, profile).await?;
                 // Without an answer, or without the section in this node's file, no account has lost its address.
                 if review.is_answered() && self.domain.is_some() {
-                    self.follow_accounts(user, phone, &review).await?;
+                    self.follow_accounts(user, profile, &review).await?;
                     self.pass_call_backs_on(user, &call_backs, &review).await?;
-                    self.pass_belongings_on(user, &ids, &review).await?;
-                    self.forget_disabled_reader(user, phone, &review).await?;
+                    self.pass_preferences_on(user, &ids, &review).await?;
+                    self.forget_disabled_reader(user, profile, &review).await?;
                 }
-                self.end_sign_ins(user, phone, &review).await?;
-                self.review_tokens(user, phone, &review).await
+                self.end_sign_ins(user, profile, &review).await?;
+                self.review_tokens(user, profile, &review).await
             };
             if let Err(error) = checked.await {
                 return warn!(user, reason = %error, "sign-ins to the phone page cannot be updated yet");
@@ -131,10 +131,10 @@ impl PhonePage {
     }
 
     /// Releases the accounts that no longer have this address.
-    async fn follow_accounts(&self, user: &str, phone: &PersonalPhone, review: &Review) -> Result<(), PhoneError> {
+    async fn follow_accounts(&self, user: &str, profile: &UserProfile, review: &Review) -> Result<(), PhoneError> {
         let mut present: Vec<&str> = Vec::new();
         let mut gone: Vec<&str> = Vec::new();
-        for id in holders_of(phone) {
+        for id in owners_of(profile) {
             let Some(person) = review.person(id) else {
                 gone.push(id);
                 continue;
@@ -143,23 +143,23 @@ impl PhonePage {
                 present.push(id);
                 continue;
             }
-            // If the record's holder is in the user list, the register of people moves the whole record.
-            let moves_with_record = phone.domain_holder() == Some(id) && self.users.has_account(id);
+            // If the record's holder is in the user list, the person registry moves the whole record.
+            let moves_with_record = profile.domain_owner() == Some(id) && self.users.has_account(id);
             if !moves_with_record {
                 gone.push(id);
             }
         }
-        if gone.is_empty() && (present.is_empty() || phone.domain_holder().is_some()) {
+        if gone.is_empty() && (present.is_empty() || profile.domain_owner().is_some()) {
             return Ok(());
         }
-        let follow = |phone: &mut PersonalPhone| {
+        let follow = |profile: &mut UserProfile| {
             for id in &gone {
-                phone.release_domain(id);
+                profile.release_domain(id);
             }
             if let Some(id) = present.first()
-                && phone.domain_holder().is_none()
+                && profile.domain_owner().is_none()
             {
-                phone.hold_for_domain(id);
+                profile.assign_to_domain(id);
             }
         };
         self.change_record(user, follow).await?;
@@ -170,23 +170,23 @@ impl PhonePage {
     }
 
     /// Moves what was set aside to its account's present address. `ids`: the reviewed accounts, sorted.
-    async fn pass_belongings_on(&self, user: &str, ids: &[String], review: &Review) -> Result<(), PhoneError> {
-        let phone = self.record(user);
-        for belongings in phone.set_aside().iter().filter(|belongings| ids.binary_search(&belongings.id).is_ok()) {
+    async fn pass_preferences_on(&self, user: &str, ids: &[String], review: &Review) -> Result<(), PhoneError> {
+        let profile = self.record(user);
+        for preferences in profile.set_aside().iter().filter(|preferences| ids.binary_search(&preferences.id).is_ok()) {
             // Those of a deleted account are only removed.
-            if let Some(person) = review.person(&belongings.id) {
+            if let Some(person) = review.person(&preferences.id) {
                 let Some(present) = self.user_of(person) else { continue };
-                self.change_record(&present, |phone| phone.receive(belongings)).await?;
+                self.change_record(&present, |profile| profile.receive(preferences)).await?;
             }
-            self.change_record(user, |phone| phone.forget_set_aside(&belongings.id)).await?;
+            self.change_record(user, |profile| profile.forget_set_aside(&preferences.id)).await?;
         }
         Ok(())
     }
 
     /// Names the holders of a record that has none. [`Self::follow_accounts`] does so for domain
     /// accounts that are signed in.
-    async fn adopt(&self, user: &str, phone: &PersonalPhone) -> Result<(), PhoneError> {
-        if !is_unheld(phone) || (!phone.has_belongings() && phone.sign_ins(now_ms()).count() == 0) {
+    async fn adopt(&self, user: &str, profile: &UserProfile) -> Result<(), PhoneError> {
+        if !is_unowned(profile) || (!profile.has_preferences() && profile.sign_ins(now_ms()).count() == 0) {
             return Ok(());
         }
         let person = self.listed_account(user.to_owned()).await;
@@ -200,26 +200,26 @@ impl PhonePage {
         if person.is_none() && local.is_empty() {
             return Ok(());
         }
-        let adopt = |phone: &mut PersonalPhone| {
-            if is_unheld(phone) {
+        let adopt = |profile: &mut UserProfile| {
+            if is_unowned(profile) {
                 if let Some(person) = &person {
-                    phone.hold_for_domain(person);
+                    profile.assign_to_domain(person);
                 }
                 for name in &local {
-                    phone.hold_for_local(name, person.as_deref());
+                    profile.assign_to_local(name, person.as_deref());
                 }
             }
         };
         self.change_record(user, adopt).await
     }
 
-    async fn review_tokens(&self, user: &str, phone: &PersonalPhone, review: &Review) -> Result<(), PhoneError> {
-        for token in &phone.tokens.all {
-            let Some(TokenHolder { account, signed_in_ms, password_set_ms, is_suspended }) = &token.holder else {
+    async fn review_tokens(&self, user: &str, profile: &UserProfile, review: &Review) -> Result<(), PhoneError> {
+        for token in &profile.tokens.all {
+            let Some(TokenOwner { account, signed_in_ms, password_set_ms, is_suspended }) = &token.owner else {
                 continue;
             };
             let signed_in_ms = signed_in_ms.unwrap_or(token.created_ms);
-            let status = match (account, provided_account(phone)) {
+            let status = match (account, provided_account(profile)) {
                 (PhoneAccount::Domain(id), _) => review.status(id, signed_in_ms, *password_set_ms),
                 (PhoneAccount::Provider, Some(id)) => {
                     review.status_of_provided(id, password_set_ms.or(Some(signed_in_ms)))
@@ -241,16 +241,16 @@ impl PhonePage {
             // Only an answer from Active Directory resumes a token.
             let must_pause = status != AccountStatus::Valid;
             if must_pause != *is_suspended && (must_pause || review.is_answered()) {
-                self.change_record(user, |phone| set_suspended(phone, token, must_pause)).await?;
+                self.change_record(user, |profile| set_suspended(profile, token, must_pause)).await?;
             }
         }
         Ok(())
     }
 
-    async fn end_sign_ins(&self, user: &str, phone: &PersonalPhone, review: &Review) -> Result<(), PhoneError> {
+    async fn end_sign_ins(&self, user: &str, profile: &UserProfile, review: &Review) -> Result<(), PhoneError> {
         let mut ended: Vec<&String> = Vec::new();
-        for sign_in in phone.sign_ins(now_ms()) {
-            if has_ended(sign_in, phone, review) {
+        for sign_in in profile.sign_ins(now_ms()) {
+            if has_ended(sign_in, profile, review) {
                 ended.push(&sign_in.id);
             }
         }
@@ -258,7 +258,7 @@ impl PhonePage {
             return Ok(());
         }
         // The person may sign in with a new password. Earlier steps forget a disabled or deleted account.
-        self.change_record(user, |phone| phone.sign_out(|sign_in| ended.contains(&&sign_in.id))).await?;
+        self.change_record(user, |profile| profile.sign_out(|sign_in| ended.contains(&&sign_in.id))).await?;
         info!(user, "signed out of the phone page: the domain account has changed, or cannot be checked");
         Ok(())
     }

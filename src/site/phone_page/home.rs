@@ -11,7 +11,7 @@
 use std::time::Duration;
 
 use lyncpin_node::store::{Incarnation, job};
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::watch;
 use tracing::info;
@@ -47,20 +47,20 @@ pub(super) struct ClientOwner {
 #[derive(Debug, Default)]
 struct Times {
     /// The time in the last answer of the home node, and when it was received.
-    of_home: Option<(NodeTime, Moment)>,
-    checked: Option<Moment>,
+    of_home: Option<(NodeTime, Timestamp)>,
+    checked: Option<Timestamp>,
     /// Start and end of the last freeze.
-    frozen: Option<(Moment, Moment)>,
+    frozen: Option<(Timestamp, Timestamp)>,
 }
 
 impl Times {
-    fn check(&mut self, now: Moment) {
+    fn check(&mut self, now: Timestamp) {
         if let Some(last) = self.checked.replace(now).filter(|last| now.ms_from(*last) > FROZEN_AFTER_MS) {
             self.frozen = Some((last, now));
         }
     }
 
-    fn earliest_arrival(&mut self, now: Moment) -> Moment {
+    fn earliest_arrival(&mut self, now: Timestamp) -> Timestamp {
         self.check(now);
         self.frozen.filter(|(_, end)| now.ms_from(*end) < BACKLOG_READ_MS).map_or(now, |(start, _)| start)
     }
@@ -94,13 +94,13 @@ impl ClientOwner {
         self.location.send_if_modified(|current| std::mem::replace(current, location.clone()) != location);
     }
 
-    pub fn answered(&self, node: &str, time: NodeTime, now: Moment) {
+    pub fn answered(&self, node: &str, time: NodeTime, now: Timestamp) {
         self.times().of_home = Some((time, now));
         self.set_location(Location::At(node.to_owned()));
     }
 
     /// The earliest time at which a request that is read now may have arrived.
-    pub fn earliest_arrival(&self, now: Moment) -> Moment {
+    pub fn earliest_arrival(&self, now: Timestamp) -> Timestamp {
         self.times().earliest_arrival(now)
     }
 }
@@ -160,11 +160,11 @@ mod tests {
     #[test]
     fn a_request_that_is_read_after_a_freeze_may_be_as_old_as_the_freeze() {
         let mut times = Times::default();
-        times.check(Moment(1_000));
-        assert_eq!(times.earliest_arrival(Moment(1_100)), Moment(1_100));
-        assert_eq!(times.earliest_arrival(Moment(40_000)), Moment(1_100), "read before the next check");
+        times.check(Timestamp(1_000));
+        assert_eq!(times.earliest_arrival(Timestamp(1_100)), Timestamp(1_100));
+        assert_eq!(times.earliest_arrival(Timestamp(40_000)), Timestamp(1_100), "read before the next check");
         for (now, earliest) in [(40_900, 1_100), (41_800, 1_100), (42_000, 42_000)] {
-            assert_eq!(times.earliest_arrival(Moment(now)), Moment(earliest));
+            assert_eq!(times.earliest_arrival(Timestamp(now)), Timestamp(earliest));
         }
     }
 }

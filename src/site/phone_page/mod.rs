@@ -57,7 +57,7 @@ use lyncpin_proto::machine::api_token::TokenScope;
 use lyncpin_proto::machine::call_back::Owner;
 use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::machine::person_id::Address;
-use lyncpin_proto::machine::personal_phone::PersonalPhone;
+use lyncpin_proto::machine::personal_phone::UserProfile;
 use lyncpin_proto::machine::refusal::Refusal;
 use lyncpin_users::UserList;
 use lyncpin_users::feature::Users;
@@ -136,7 +136,7 @@ impl PhoneChoices {
                 phones.inner.stay_reachable(&self.node),
                 phones.follow_home(),
                 phones.follow_rights(),
-                phones.follow_register(),
+                phones.follow_registry(),
                 phones.follow_calls(),
                 phones.follow_call_backs(),
                 phones.follow_mail_addresses(),
@@ -296,20 +296,20 @@ impl PhonePage {
     }
 
     /// The person's record, as far as this node has it.
-    pub fn record(&self, user: &str) -> PersonalPhone {
-        match self.node.records.load::<PersonalPhone>(&key(user)) {
-            Ok(None) => PersonalPhone::default(),
-            Ok(Some(loaded)) => self.people.register.own_record(&Address::of(user), loaded.value),
+    pub fn record(&self, user: &str) -> UserProfile {
+        match self.node.records.load::<UserProfile>(&key(user)) {
+            Ok(None) => UserProfile::default(),
+            Ok(Some(loaded)) => self.people.registry.own_record(&Address::of(user), loaded.value),
             Err(error) => {
                 warn!(user, reason = %error, "the record of a phone page's user cannot be read");
-                PersonalPhone::default()
+                UserProfile::default()
             }
         }
     }
 
     /// Whether the user list has an entry of this person.
     fn has_phone(&self, user: &str) -> bool {
-        self.node.rules.load().directory.appearances_of(user).next().is_some()
+        self.node.session_config.load().user_index.appearances_of(user).next().is_some()
     }
 
     /// Whether it is not known yet who the person at this address is.
@@ -318,7 +318,7 @@ impl PhonePage {
     }
 
     fn person_status(&self, user: &str) -> PersonStatus {
-        self.people.register.status(&self.node.rules.load().directory, &Address::of(user))
+        self.people.registry.status(&self.node.session_config.load().user_index, &Address::of(user))
     }
 
     /// The objectGUID of the domain account that the user list has at this address.
@@ -333,16 +333,16 @@ impl PhonePage {
         &'a self,
         book: &'a AccountBook,
         user: &'a str,
-        phone: &'a PersonalPhone,
+        phone: &'a UserProfile,
     ) -> PhoneAccess<'a> {
         let person = self.person_status(user);
         PhoneAccess { users: &self.users, sign_on: self.sign_on.as_deref(), person, book, user, phone }
     }
 
     /// Whether this record of `user` has a valid sign-in, or a token whose call events need the client.
-    fn is_signed_in(&self, user: &str, phone: &PersonalPhone) -> bool {
+    fn is_signed_in(&self, user: &str, profile: &UserProfile) -> bool {
         let Ok(book) = self.accounts.load() else { return false };
-        let access = self.access(&book, user, phone);
+        let access = self.access(&book, user, profile);
         if access.sign_ins(now_ms()).next().is_some() {
             return true;
         }
@@ -351,17 +351,17 @@ impl PhonePage {
             return false;
         }
         let reads_events = |token| access.check_token(token, Action::CallApi(TokenScope::Events)).is_ok();
-        phone.tokens.all.iter().any(reads_events) && !shared_phone::has_yielded(self, user, phone)
+        profile.tokens.all.iter().any(reads_events) && !shared_phone::has_yielded(self, user, profile)
     }
 
     /// Calls `change` again if another node has changed the record meanwhile.
     pub async fn change_record(
         &self,
         user: &str,
-        change: impl Fn(&mut PersonalPhone) + Sync,
+        change: impl Fn(&mut UserProfile) + Sync,
     ) -> Result<(), PhoneError> {
-        let change = |phone: &mut PersonalPhone| {
-            change(phone);
+        let change = |profile: &mut UserProfile| {
+            change(profile);
             Ok(())
         };
         self.edit_record(user, &change).await
@@ -370,12 +370,12 @@ impl PhonePage {
     async fn edit_record(
         &self,
         user: &str,
-        change: &(dyn Fn(&mut PersonalPhone) -> Result<(), PhoneError> + Sync),
+        change: &(dyn Fn(&mut UserProfile) -> Result<(), PhoneError> + Sync),
     ) -> Result<(), PhoneError> {
-        edit_phone(&self.node, &self.people.register, user, change).await
+        edit_phone(&self.node, &self.people.registry, user, change).await
     }
 
-    fn change_soon(&self, user: &str, change: impl Fn(&mut PersonalPhone) + Send + Sync + 'static) {
+    fn change_soon(&self, user: &str, change: impl Fn(&mut UserProfile) + Send + Sync + 'static) {
         let itself = self.itself.clone();
         let user = user.to_owned();
         spawn_task(async move {
@@ -389,7 +389,7 @@ impl PhonePage {
 
     /// The phone that this person controls: the chosen one, or the only one. Err: what the page shows instead.
     fn own_phone(&self, user: &str) -> Result<Appearance, (PhoneStatus, Option<PhoneErrorCode>)> {
-        let user_list = self.node.rules.load().directory.clone();
+        let user_list = self.node.session_config.load().user_index.clone();
         let chosen = choice(&self.node.records, user);
         user_list.chosen_appearance(user, None, chosen.as_ref()).map_err(|refusal| match refusal {
             Refusal::UserAmbiguous => (PhoneStatus::NotChosen, None),

@@ -8,9 +8,9 @@ use lyncpin_node::client::{Phase, RccUser, Reply, Unanswered};
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::spawn_task;
 use lyncpin_proto::config::Cti;
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::number::Source;
-use lyncpin_proto::machine::personal_phone::{Consultation, PersonalPhone};
+use lyncpin_proto::machine::personal_phone::{Consultation, UserProfile};
 use lyncpin_proto::machine::written_number::Pin;
 use tokio::time::{sleep, timeout};
 
@@ -129,20 +129,20 @@ impl PhonePage {
         command: &PhoneCommand,
         call: Option<&str>,
         id: Option<&str>,
-        deadline: Moment,
+        deadline: Timestamp,
     ) -> Result<Option<String>, PhoneCommandError> {
         let user = &client.user;
-        let see = |phone: &mut PersonalPhone| phone.marks.seen_ms = now_ms();
+        let see = |profile: &mut UserProfile| profile.marks.seen_ms = now_ms();
         match command {
             PhoneCommand::SeeMissed => self.change_record(user, see).await?,
-            PhoneCommand::ClearRecent => self.change_record(user, |phone| phone.clear_recent(now_ms())).await?,
+            PhoneCommand::ClearRecent => self.change_record(user, |profile| profile.clear_recent(now_ms())).await?,
             PhoneCommand::AddFavourite { number } => {
                 let favourite = self.names.to_sip(number).await;
                 self.add_favourite(user, checked(&favourite)?).await?;
             }
             PhoneCommand::RemoveFavourite { number } => {
                 let sip = self.names.to_sip(number).await;
-                self.change_record(user, |phone| phone.favourites.retain(|one| one != number.trim() && *one != sip))
+                self.change_record(user, |profile| profile.favourites.retain(|one| one != number.trim() && *one != sip))
                     .await?;
             }
             PhoneCommand::Refresh => client.refresh.notify_one(),
@@ -163,7 +163,7 @@ impl PhonePage {
         server: Option<String>,
         pin: Option<Pin>,
         id: Option<&str>,
-        deadline: Moment,
+        deadline: Timestamp,
     ) -> Result<Option<String>, PhoneCommandError> {
         let left = |grace_ms| Duration::from_millis(deadline.after_ms(grace_ms).ms_from(self.node.clock.now()));
         let places_call = matches!(command, PhoneCommand::Call { .. } | PhoneCommand::Consult { .. });
@@ -205,8 +205,8 @@ impl PhonePage {
     /// Stores the id of a command that dials, so that the next home node does not dial for a copy of it. Other commands
     /// name the state that they want, so a copy does no harm. Digits are never sent again.
     async fn record_call(&self, user: &str, id: &str) -> Result<(), PhoneError> {
-        let begin = |phone: &mut PersonalPhone| {
-            if !phone.begin_dialling(id) {
+        let begin = |profile: &mut UserProfile| {
+            if !profile.begin_dialling(id) {
                 return Err(PhoneErrorCode::MaybeDialled.failed());
             }
             Ok(())

@@ -1,7 +1,7 @@
 //! The names that a person has given to numbers. Only that person sees them.
 
 use lyncpin_proto::machine::dial_plan::is_uncertain;
-use lyncpin_proto::machine::personal_phone::PersonalPhone;
+use lyncpin_proto::machine::personal_phone::UserProfile;
 use lyncpin_proto::machine::phone_book::{Contact, PhoneBook};
 use lyncpin_proto::machine::tel::Tel;
 use lyncpin_proto::machine::user_list::Person;
@@ -24,8 +24,8 @@ impl PhonePage {
         if name.chars().count() > NAME_CHARS_MAX {
             return Err(PhoneErrorCode::NameTooLong.refused());
         }
-        let change = |phone: &mut PersonalPhone| {
-            phone.name_number(number, name.trim()).then_some(()).ok_or_else(|| PhoneErrorCode::TooManyContacts.refused())
+        let change = |profile: &mut UserProfile| {
+            profile.name_number(number, name.trim()).then_some(()).ok_or_else(|| PhoneErrorCode::TooManyContacts.refused())
         };
         self.edit_record(user, &change).await
     }

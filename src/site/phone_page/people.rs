@@ -9,7 +9,7 @@ use lyncpin_node::actor::personal_phone::key;
 use lyncpin_node::runtime::{polls, spawn_blocking};
 use lyncpin_proto::machine::directory::user_hash;
 use lyncpin_proto::machine::number::Source;
-use lyncpin_proto::machine::personal_phone::{Choice, PersonalPhone};
+use lyncpin_proto::machine::personal_phone::{Choice, UserProfile};
 use lyncpin_proto::machine::phone_book::{Contact, PhoneBook};
 use lyncpin_proto::machine::tel::Tel;
 use lyncpin_proto::machine::written_number::WrittenNumber;
@@ -129,7 +129,7 @@ impl Lists {
             self.make(phones, user, &book);
         }
         has_changed |= self.follow_ringing(phones, user, &book);
-        let phone = phones.node.rules.load().directory.chosen_appearance(user, None, self.chosen.as_ref());
+        let phone = phones.node.session_config.load().user_index.chosen_appearance(user, None, self.chosen.as_ref());
         let ringing = phone.as_ref().map(|phone| phones.ringing_at_any_server(phone)).unwrap_or_default();
         let front_desk = phone.map(|phone| phones.front_desk_of(user, &phone)).unwrap_or_default();
         has_changed |= self.view.front_desk != front_desk;
@@ -197,10 +197,10 @@ impl PhonePage {
     pub(super) async fn add_favourite(&self, user: &str, favourite: &str) -> Result<(), PhoneError> {
         let written = WrittenNumber::read(favourite);
         let is_doubtful = |written: &WrittenNumber| {
-            let rules = self.node.rules.load();
+            let config = self.node.session_config.load();
             // The stored text may lack the blanks and words that make a click ask.
-            written.is_doubtful(&rules.dial_plan, &rules.phone_context)
-                || written.shorter_text(&rules.dial_plan).is_some()
+            written.is_doubtful(&config.dial_plan, &config.phone_context)
+                || written.shorter_text(&config.dial_plan).is_some()
         };
         let favourite = match &written {
             Ok(written) if is_doubtful(written) => return Err(PhoneErrorCode::InvalidNumber.refused()),
@@ -210,9 +210,9 @@ impl PhonePage {
             Err(_) if user_hash(favourite).is_some() => favourite,
             _ => return Err(PhoneErrorCode::InvalidNumber.refused()),
         };
-        let add = |phone: &mut PersonalPhone| {
-            phone.add_favourite(favourite);
-            let is_added = phone.favourites.iter().any(|one| one == favourite);
+        let add = |profile: &mut UserProfile| {
+            profile.add_favourite(favourite);
+            let is_added = profile.favourites.iter().any(|one| one == favourite);
             if is_added { Ok(()) } else { Err(PhoneErrorCode::TooManyFavourites.refused()) }
         };
         self.edit_record(user, &add).await?;

@@ -7,7 +7,7 @@ use std::str::FromStr;
 
 use axum::response::{IntoResponse, Response};
 use lyncpin_admin::ApiError;
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::personal_phone::Choice;
 use serde::{Deserialize, Serialize};
 
@@ -19,7 +19,7 @@ use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode};
 pub struct NodeTime {
     /// Random, and new with each start of a node. Times of two clocks cannot be compared.
     pub clock: u32,
-    pub at: Moment,
+    pub at: Timestamp,
 }
 
 impl fmt::Display for NodeTime {
@@ -33,7 +33,7 @@ impl FromStr for NodeTime {
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let (clock, ms) = text.split_once('.').unwrap_or((text, ""));
-        Ok(Self { clock: u32::from_str_radix(clock, 16)?, at: Moment(ms.parse()?) })
+        Ok(Self { clock: u32::from_str_radix(clock, 16)?, at: Timestamp(ms.parse()?) })
     }
 }
 

@@ -12,7 +12,7 @@ use lyncpin_admin::ApiError;
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::store::site::EditError;
 use lyncpin_proto::machine::person_id::Address;
-use lyncpin_proto::machine::personal_phone::PersonalPhone;
+use lyncpin_proto::machine::personal_phone::UserProfile;
 use lyncpin_proto::machine::personal_phone::provided::Provided;
 use lyncpin_users::active_directory::{DomainAccounts, NameKind, Person};
 use tracing::info;
@@ -86,7 +86,7 @@ impl PhonePage {
         let Some(domain) = &self.domain else {
             return Ok((self.listed_person(sign_on, account, bound).await?.0, None));
         };
-        let bound_id = bound.and_then(|bound| bound.holder.binding.as_ref()?.domain.as_ref());
+        let bound_id = bound.and_then(|bound| bound.person.binding.as_ref()?.domain.as_ref());
         let person = account.in_domain(&domain.accounts, settings, bound_id).await?;
         if let Some(user) = person.as_ref().and_then(|person| self.user_of(person)) {
             return Ok((Address::of(&user), person));
@@ -132,17 +132,17 @@ impl PhonePage {
         bound: Option<&AddressRecord>,
     ) -> Result<bool, PhoneError> {
         let Claimant { subject, address, binding, .. } = claimant;
-        let register = &self.people.register;
+        let registry = &self.people.registry;
         let own = bound.filter(|bound| bound.address == *address);
-        if own.is_some_and(|own| self.node.serves_alone || own.holder.binding.as_ref() == Some(binding)) {
+        if own.is_some_and(|own| self.node.serves_alone || own.person.binding.as_ref() == Some(binding)) {
             return Ok(true);
         }
         if self.node.serves_alone {
             return Err(PhoneErrorCode::TryAgain.failed());
         }
-        let holder = register.address_record(address).holder;
-        let has_rival = claimant.has_rival(&holder);
-        if has_rival && !claimant.displaces(&holder) {
+        let person = registry.address_record(address).person;
+        let has_rival = claimant.has_rival(&person);
+        if has_rival && !claimant.displaces(&person) {
             return Ok(false);
         }
         if own.is_none() && claimant.is_barred(records.iter().filter(|one| Some(*one) != bound)) {
@@ -151,7 +151,7 @@ impl PhonePage {
                 record.add_bar(subject, None);
                 Ok::<_, Outdated>(())
             };
-            register.edit(slice::from_ref(address), note).await.map_err(ApiError::failed)?;
+            registry.edit(slice::from_ref(address), note).await.map_err(ApiError::failed)?;
             return Ok(false);
         }
         let wrongly_bound = bound.filter(|_| own.is_none()).map(|bound| &bound.address);
@@ -159,18 +159,18 @@ impl PhonePage {
             self.people.end_provided_access(address).await?;
         }
         let change = |record: &mut AddressRecord| {
-            if record.address == *address && record.holder.subject != holder.subject && !record.is_bound_to(subject) {
+            if record.address == *address && record.person.subject != person.subject && !record.is_bound_to(subject) {
                 return Err(Outdated);
             }
             record.forget(subject);
             if record.address == *address {
-                (record.holder.subject, record.holder.binding) = (Some(subject.clone()), Some(binding.clone()));
+                (record.person.subject, record.person.binding) = (Some(subject.clone()), Some(binding.clone()));
             }
             Ok(())
         };
         let others = records.iter().map(|record| &record.address).filter(|other| *other != address);
         let addresses: Vec<Address> = others.chain([address]).cloned().collect();
-        match register.edit(&addresses, change).await {
+        match registry.edit(&addresses, change).await {
             Err(EditError::Rejected(Outdated)) => Ok(false),
             stored => Ok(stored.map(|()| true).map_err(ApiError::failed)?),
         }
@@ -178,12 +178,12 @@ impl PhonePage {
 
     /// Stores that the access through the provider has ended, so that it returns neither with the former settings nor
     /// during an outage. An access without a stored account is checked once, and its time begins then.
-    pub(super) async fn review_provided(&self, user: &str, phone: &PersonalPhone) -> Result<(), PhoneError> {
-        let has_ended = phone.provided.as_ref().is_some_and(|provided| provided.registration.is_empty());
-        if has_ended || (phone.provided.is_none() && !phone.has_provided_access()) {
+    pub(super) async fn review_provided(&self, user: &str, profile: &UserProfile) -> Result<(), PhoneError> {
+        let has_ended = profile.provided.as_ref().is_some_and(|provided| provided.registration.is_empty());
+        if has_ended || (profile.provided.is_none() && !profile.has_provided_access()) {
             return Ok(());
         }
-        let adopted = match (&self.sign_on, &phone.provided) {
+        let adopted = match (&self.sign_on, &profile.provided) {
             (Some(sign_on), Some(provided)) if sign_on.confirms(provided) => return Ok(()),
             (Some(sign_on), None) => match self.older_account(sign_on, user).await {
                 Ok(domain) => {
@@ -197,8 +197,8 @@ impl PhonePage {
             },
             _ => None,
         };
-        let change = |present: &mut PersonalPhone| match &adopted {
-            _ if present.provided != phone.provided => {}
+        let change = |present: &mut UserProfile| match &adopted {
+            _ if present.provided != profile.provided => {}
             Some(adopted) => present.confirm_provided(adopted.clone()),
             None => present.suspend_provided(),
         };

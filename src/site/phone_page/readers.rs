@@ -17,8 +17,8 @@ use lyncpin_node::store::changes::Changed;
 use lyncpin_proto::config::{CallRecords, Config, WatchedPhones};
 use lyncpin_proto::machine::access::PersonStatus;
 use lyncpin_proto::machine::api_token::TokenScope;
-use lyncpin_proto::machine::directory::Directory;
-use lyncpin_proto::machine::personal_phone::{PersonalPhone, PhoneAccount, PhoneSignIn};
+use lyncpin_proto::machine::directory::UserIndex;
+use lyncpin_proto::machine::personal_phone::{UserProfile, PhoneAccount, PhoneSignIn};
 use lyncpin_users::active_directory::DomainAccountStatus;
 use tokio::time::Instant;
 
@@ -49,7 +49,7 @@ impl ReaderRule {
 /// The facts beside a person's own record on which the list depends.
 #[derive(Clone)]
 struct Basis {
-    users: Arc<Directory>,
+    users: Arc<UserIndex>,
     book: Arc<AccountBook>,
     has_site_token: bool,
 }
@@ -99,7 +99,7 @@ impl PhonePage {
     fn basis(&self) -> Basis {
         let tokens = self.site_tokens().unwrap_or_default();
         Basis {
-            users: self.node.rules.load().directory.clone(),
+            users: self.node.session_config.load().user_index.clone(),
             book: self.accounts.load().unwrap_or_default(),
             has_site_token: tokens.all.iter().any(|token| token.scope == TokenScope::Events),
         }
@@ -135,7 +135,7 @@ impl PhonePage {
 
     /// Whether an account that has been used since this time still leads to this phone, with whichever password. Its
     /// sign-in need not be valid any more.
-    pub(super) fn has_way_in(&self, book: &AccountBook, user: &str, record: &PersonalPhone, since_ms: u64) -> bool {
+    pub(super) fn has_way_in(&self, book: &AccountBook, user: &str, record: &UserProfile, since_ms: u64) -> bool {
         record.accounts_used_since(since_ms).any(|account| match account {
             PhoneAccount::Domain(id) => self.domain.is_some() && self.users.may_be_address_of(user, id),
             PhoneAccount::Local { name, .. } => {
@@ -149,19 +149,19 @@ impl PhonePage {
     pub(super) async fn forget_disabled_reader(
         &self,
         user: &str,
-        phone: &PersonalPhone,
+        profile: &UserProfile,
         review: &Review,
     ) -> Result<(), PhoneError> {
-        let Some(id) = phone.domain_holder() else { return Ok(()) };
+        let Some(id) = profile.domain_owner() else { return Ok(()) };
         let is_disabled =
             review.person(id).is_some_and(|person| matches!(person.status, DomainAccountStatus::Disabled | DomainAccountStatus::Expired));
         let is_its = |account: &PhoneAccount| account.domain() == Some(id) || *account == PhoneAccount::Provider;
-        if !is_disabled || !phone.accounts_used_since(0).any(is_its) {
+        if !is_disabled || !profile.accounts_used_since(0).any(is_its) {
             return Ok(());
         }
         // A sign-in since the review shows that the account is enabled again.
-        let known = |sign_in: &PhoneSignIn| phone.sign_in(&sign_in.id, now_ms()).is_some();
-        let forget = |stored: &mut PersonalPhone| {
+        let known = |sign_in: &PhoneSignIn| profile.sign_in(&sign_in.id, now_ms()).is_some();
+        let forget = |stored: &mut UserProfile| {
             if stored.sign_ins(now_ms()).all(known) {
                 stored.end(|sign_in| is_its(&sign_in.account));
             }

@@ -11,7 +11,7 @@ use lyncpin_proto::machine::dial_plan::{DialPlan, Origin, is_uncertain};
 use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::machine::number::{Source, verbatim};
 use lyncpin_proto::machine::person_id::Address;
-use lyncpin_proto::machine::personal_phone::{MISSED_MAX, PersonalPhone};
+use lyncpin_proto::machine::personal_phone::{MISSED_MAX, UserProfile};
 use lyncpin_proto::machine::tel::Tel;
 
 use super::PhonePage;
@@ -86,7 +86,7 @@ fn shown_line(line: &str) -> Option<String> {
 impl PhonePage {
     /// The last calls, and the earlier ones whose call-backs are open or were just closed. Also returns the missed ones
     /// among them. Both are newest first.
-    pub(super) fn recent_view(&self, user: &str, record: &PersonalPhone) -> (Vec<RecentCallView>, Vec<MissedCallView>) {
+    pub(super) fn recent_view(&self, user: &str, record: &UserProfile) -> (Vec<RecentCallView>, Vec<MissedCallView>) {
         let just_now_ms = self.node.clock.now().0.saturating_sub(CORRECTION_MS);
         let rows = self.rows_from(user, record, |address| self.node.call_feed.recent(address));
         let mut recent = Vec::new();
@@ -115,7 +115,7 @@ impl PhonePage {
 
     /// The calls of the last week, with the call-backs. Call it on a thread that may block.
     pub(super) fn week_view(&self, user: &str) -> Vec<RecentCallView> {
-        let users = self.node.rules.load().directory.clone();
+        let users = self.node.session_config.load().user_index.clone();
         let phones = Vec::from_iter(users.appearances_of(user).map(|entry| Appearance::from(entry).phone_hash()));
         let record = self.record(user);
         let rows = self.rows_from(user, &record, |address| self.node.call_feed.of_last_week(address, &phones));
@@ -123,8 +123,8 @@ impl PhonePage {
     }
 
     /// Newest first. A call-back gets a row of its own if the person's journals do not have its call.
-    fn rows_from(&self, user: &str, record: &PersonalPhone, calls_at: impl Fn(&str) -> Vec<PhoneCall>) -> Vec<Row> {
-        let calls = self.people.register.own_calls(&Address::of(user), record, calls_at);
+    fn rows_from(&self, user: &str, record: &UserProfile, calls_at: impl Fn(&str) -> Vec<PhoneCall>) -> Vec<Row> {
+        let calls = self.people.registry.own_calls(&Address::of(user), record, calls_at);
         let mut rows: Vec<Row> = calls.into_iter().map(|call| Row { call, ..Row::default() }).collect();
         let teams = self.teams_of(user);
         for call_back in self.listed_call_backs(&teams, record.marks.cleared_ms) {
@@ -140,7 +140,7 @@ impl PhonePage {
         rows
     }
 
-    fn row_view(&self, user: &str, record: &PersonalPhone, row: Row) -> RecentCallView {
+    fn row_view(&self, user: &str, record: &UserProfile, row: Row) -> RecentCallView {
         let is_sent = row.is_sent();
         let Row { call, is_pending, is_closed, closed_ms, is_for_front_desk, message, is_number_foreign } = row;
         let result = match call.result() {
@@ -157,11 +157,11 @@ impl PhonePage {
             if name.is_empty() { party.clone() } else { name }
         });
 
-        let rules = self.node.rules.load();
+        let config = self.node.session_config.load();
         let is_colleague =
-            |tel: &Tel| self.systems.keys().any(|system| rules.directory.device_of(tel, system.as_deref()).is_some());
+            |tel: &Tel| self.systems.keys().any(|system| config.user_index.device_of(tel, system.as_deref()).is_some());
         let in_doubt = if call.is_outgoing { None } else { self.caller_in_doubt(user, &call.number) };
-        let can_redial = in_doubt.is_none() && can_redial(&call, &rules.dial_plan, is_colleague);
+        let can_redial = in_doubt.is_none() && can_redial(&call, &config.dial_plan, is_colleague);
         // A colleague's number may have passed to a successor, whereas a contact's name may have been corrected.
         let is_outside = || Tel::parse(&call.number).is_ok_and(|tel| !is_colleague(&tel));
         let current_name = match record.contacts.get(&call.number) {
@@ -201,21 +201,21 @@ impl PhonePage {
 
     /// An outside caller as an uncertain party, if the form in which it was read has become doubtful since.
     fn caller_in_doubt(&self, user: &str, party: &str) -> Option<String> {
-        let rules = self.node.rules.load();
-        if rules.dial_plan.doubted_callers().is_empty() {
+        let config = self.node.session_config.load();
+        if config.dial_plan.doubted_callers().is_empty() {
             return None;
         }
-        let numbers = rules.numbers(self.link_name(user)?);
+        let numbers = config.numbers(self.link_name(user)?);
         let is_colleague = numbers.station(&Tel::parse(party).ok()?).is_some();
         if is_colleague { None } else { numbers.plan.caller_in_doubt(party, numbers.link) }
     }
 
     /// The text that a click on this call sends. `None`: its number, if that can be dialled.
-    fn redial_number(&self, user: &str, record: &PersonalPhone, call: &PhoneCall) -> Option<String> {
-        let rules = self.node.rules.load();
+    fn redial_number(&self, user: &str, record: &UserProfile, call: &PhoneCall) -> Option<String> {
+        let config = self.node.session_config.load();
         if call.is_outgoing && !call.dialled.is_empty() {
             // At another phone system, the same digits may reach another party.
-            let phone = rules.directory.chosen_appearance(user, None, record.chosen.as_ref());
+            let phone = config.user_index.chosen_appearance(user, None, record.chosen.as_ref());
             if self.systems.len() == 1 || phone.is_ok_and(|phone| is_same_number(&phone.line, &call.line)) {
                 return Some(verbatim(&call.dialled));
             }
@@ -223,16 +223,16 @@ impl PhonePage {
         if !is_uncertain(&call.number) {
             return None;
         }
-        let has_readings = rules.numbers(self.link_name(user)?).readings(&call.number, Source::Person).is_ok();
+        let has_readings = config.numbers(self.link_name(user)?).readings(&call.number, Source::Person).is_ok();
         has_readings.then(|| call.number.clone())
     }
 
     /// The listed line that has this called number. A provider sends the number of a line without its `;ext=`.
     fn called_line(&self, called: &str) -> Option<String> {
-        let rules = self.node.rules.load();
+        let config = self.node.session_config.load();
         for system in self.systems.keys() {
-            if let Some(device) = rules.directory.device_of_number(called, system.as_deref())
-                && let Some(line) = rules.directory.line_of_device(device, system.as_deref())
+            if let Some(device) = config.user_index.device_of_number(called, system.as_deref())
+                && let Some(line) = config.user_index.line_of_device(device, system.as_deref())
             {
                 return shown_line(line);
             }
@@ -271,9 +271,9 @@ impl PhonePage {
 
     /// The name of the contact with a queue's or group's number, or else that number.
     pub(super) fn name_of_group(&self, group: &str) -> String {
-        let rules = self.node.rules.load();
+        let config = self.node.session_config.load();
         for link in self.systems.values() {
-            let name = self.name_of(&rules.numbers(&link.name).shown(group));
+            let name = self.name_of(&config.numbers(&link.name).shown(group));
             if !name.is_empty() {
                 return name;
             }

@@ -1,6 +1,6 @@
 //! A phone that the user list gives to several people. One of them has it at a time, and only that person gets its calls.
 //!
-//! The claim of a session decides who has it. [`PersonalPhone::shift`] repeats that where the writers of calls can read it.
+//! The claim of a session decides who has it. [`UserProfile::shift`] repeats that where the writers of calls can read it.
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ use lyncpin_node::clock::now_ms;
 use lyncpin_node::logging::AUDIT;
 use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::machine::person_id::Address;
-use lyncpin_proto::machine::personal_phone::{Choice, PersonalPhone};
+use lyncpin_proto::machine::personal_phone::{Choice, UserProfile};
 use lyncpin_proto::machine::session::Session;
 use tokio::time::{sleep, timeout};
 use tracing::info;
@@ -26,7 +26,7 @@ const RELEASE_TIMEOUT: Duration = Duration::from_secs(5);
 const RELEASE_POLL: Duration = Duration::from_millis(50);
 
 /// The other people who use the phone of this entry, each with their record.
-fn colleagues<'p>(page: &'p PhonePage, phone: &Appearance) -> impl Iterator<Item = (PersonalPhone, String)> + use<'p> {
+fn colleagues<'p>(page: &'p PhonePage, phone: &Appearance) -> impl Iterator<Item = (UserProfile, String)> + use<'p> {
     let own = Address::of(&phone.sip);
     let others = users_of_phone(&page.node, phone).into_iter().filter(move |user| Address::of(user) != own);
     others.map(|user| (page.record(&user), user))
@@ -40,10 +40,10 @@ pub(super) async fn begin_shift(page: &PhonePage, phone: &Appearance) -> Result<
 }
 
 /// Whether a colleague has taken this person's phone, and is still signed in. The person's programs then leave it.
-pub(super) fn has_yielded(page: &PhonePage, user: &str, record: &PersonalPhone) -> bool {
+pub(super) fn has_yielded(page: &PhonePage, user: &str, record: &UserProfile) -> bool {
     let Ok(phone) = page.own_phone(user) else { return false };
-    let rules = page.node.rules.load();
-    let mut listed = rules.directory.entries_of_device(&phone.device, phone.system.as_deref());
+    let config = page.node.session_config.load();
+    let mut listed = config.user_index.entries_of_device(&phone.device, phone.system.as_deref());
     listed.any(|entry| {
         let other = page.record(entry.sip);
         other.shift > record.shift && other.sign_ins(now_ms()).next().is_some()
@@ -59,7 +59,7 @@ pub(super) async fn holder(page: &PhonePage, user: &str) -> Option<String> {
 /// Frees one of the person's phones by signing the others out. `choice`: `None` for the present phone.
 pub(super) async fn take(page: &PhonePage, user: &str, choice: Option<Choice>) -> Result<(), PhoneError> {
     let phone = match choice {
-        Some(choice) => page.node.rules.load().directory.entry_of(user, &choice),
+        Some(choice) => page.node.session_config.load().user_index.entry_of(user, &choice),
         None => page.own_phone(user).ok(),
     };
     take_from(page, &phone.ok_or_else(|| PhoneErrorCode::NotYourPhone.refused())?, |_| true).await

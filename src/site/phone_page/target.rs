@@ -166,8 +166,8 @@ impl PhonePage {
             Ok(phone) => phone.system,
             // If the person controls no phone now, the first entry decides.
             Err(_) => {
-                let rules = self.node.rules.load();
-                let first = rules.directory.appearances_of(user).next()?;
+                let config = self.node.session_config.load();
+                let first = config.user_index.appearances_of(user).next()?;
                 first.system.map(str::to_owned)
             }
         };
@@ -176,8 +176,8 @@ impl PhonePage {
 
     /// The party that a text calls from this person's phone, as a URI. `None`: the text is invalid or ambiguous.
     pub(super) fn shown_number(&self, user: &str, text: &str, source: Source) -> Option<String> {
-        let rules = self.node.rules.load();
-        let target = only_target(rules.numbers(self.link_name(user)?), text, source)?;
+        let config = self.node.session_config.load();
+        let target = only_target(config.numbers(self.link_name(user)?), text, source)?;
         Some(target.shown)
     }
 
@@ -216,8 +216,8 @@ impl PhonePage {
         let may_have_pin = matches!(command, PhoneCommand::Call { .. } | PhoneCommand::Consult { .. });
         let Some(number) = number_in(&mut command) else { return Ok((command, None)) };
         *number = self.names.to_sip(number).await;
-        let rules = self.node.rules.load();
-        let numbers = self.link_name(user).map(|link| rules.numbers(link));
+        let config = self.node.session_config.load();
+        let numbers = self.link_name(user).map(|link| config.numbers(link));
         let typed = read(numbers, checked(number)?).map_err(|_| PhoneErrorCode::InvalidNumber.refused())?;
         if typed.pin.is_some() && !may_have_pin {
             return Err(PhoneErrorCode::InvalidNumber.refused());
@@ -230,8 +230,8 @@ impl PhonePage {
     }
 
     pub(super) fn reading_view(&self, user: &str, text: &str, source: Source) -> ReadingView {
-        let rules = self.node.rules.load();
-        let numbers = self.link_name(user).map(|link| rules.numbers(link));
+        let config = self.node.session_config.load();
+        let numbers = self.link_name(user).map(|link| config.numbers(link));
         let written = match checked(text) {
             Ok(text) => read(numbers, text),
             Err(_) => Err(ReadError::NoNumber),

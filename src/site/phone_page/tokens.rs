@@ -9,7 +9,7 @@ use lyncpin_node::actor::node::Node;
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::store::kinds::{READ_TOKENS_KEY, RecordType};
 use lyncpin_proto::machine::api_token::{ApiToken, Tokens};
-use lyncpin_proto::machine::personal_phone::PersonalPhone;
+use lyncpin_proto::machine::personal_phone::UserProfile;
 
 use super::{PhonePage, edit, not_stored};
 use crate::accounts::phone_problem::PhoneError;
@@ -73,6 +73,6 @@ impl PhonePage {
     pub(super) async fn edit_tokens(&self, user: Option<&str>, change: TokensChange) -> Result<(), PhoneError> {
         let Some(user) = user else { return SiteTokens::new(&self.node).edit(KEY, change).await };
         prepare_change(&self.node, || Ok(self.record(user).tokens), &change).await?;
-        self.edit_record(user, &|phone: &mut PersonalPhone| change(&mut phone.tokens)).await
+        self.edit_record(user, &|profile: &mut UserProfile| change(&mut profile.tokens)).await
     }
 }

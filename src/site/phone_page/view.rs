@@ -7,7 +7,7 @@ use lyncpin_proto::machine::call_journal::result::CallFailure;
 use lyncpin_proto::machine::device::is_address;
 use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::machine::number::Source;
-use lyncpin_proto::machine::personal_phone::PersonalPhone;
+use lyncpin_proto::machine::personal_phone::UserProfile;
 use lyncpin_proto::machine::tel::Tel;
 
 use super::PhonePage;
@@ -57,7 +57,7 @@ pub(super) fn is_entry_of(entry: &PhoneCall, id: &str) -> bool {
 
 impl PhonePage {
     /// The part of the view that needs no session.
-    pub(super) fn stored_view(&self, user: &str, record: &PersonalPhone) -> PhoneView {
+    pub(super) fn stored_view(&self, user: &str, record: &UserProfile) -> PhoneView {
         let (recent, missed) = self.recent_view(user, record);
         PhoneView {
             user: user.to_owned(),
@@ -95,7 +95,7 @@ impl PhonePage {
     }
 
     /// Adds what the events of a monitor lack: the consultations, and what the journal has about each call.
-    pub(super) fn add_call_facts(&self, user: &str, record: &PersonalPhone, calls: &mut [PhoneCallView]) {
+    pub(super) fn add_call_facts(&self, user: &str, record: &UserProfile, calls: &mut [PhoneCallView]) {
         if calls.is_empty() {
             return;
         }

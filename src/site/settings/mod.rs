@@ -198,7 +198,7 @@ impl Settings {
     /// Translates a number as after a change.
     async fn try_number(&self, change: &SettingsChange, number: String) -> Result<NumberTrialView, SettingsError> {
         let merged = self.trial(change).await?;
-        let in_use = self.node.rules.load_full();
+        let in_use = self.node.session_config.load_full();
         // It reads the file of the address-book rules.
         let trial = spawn_blocking(move || number_trial::run(merged.config(), &in_use, number.trim()));
         trial.await.map_err(ApiError::failed)?

@@ -3,7 +3,7 @@
 use lyncpin_proto::config::Config;
 use lyncpin_proto::machine::dial_plan::{self, Example, Origin};
 use lyncpin_proto::machine::number::{NumberError, Numbers, Source};
-use lyncpin_proto::machine::rules::Rules;
+use lyncpin_proto::machine::rules::SessionConfig;
 use lyncpin_proto::machine::tel::Tel;
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -89,7 +89,7 @@ pub(super) fn countries() -> Vec<CountryView> {
 }
 
 /// Uses the users of `in_use`, and the first link. For an empty `number`, it translates an example of the country.
-pub(super) fn run(config: &Config, in_use: &Rules, number: &str) -> Result<NumberTrialView, SettingsError> {
+pub(super) fn run(config: &Config, in_use: &SessionConfig, number: &str) -> Result<NumberTrialView, SettingsError> {
     let plan = lyncpin_users::files::dial_plan(config).map_err(SettingsError::Invalid)?;
     let link = config.cti.first().map_or("", |link| link.name.as_str());
     let numbers = Numbers { plan: &plan, ..in_use.numbers(link) };

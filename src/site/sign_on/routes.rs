@@ -119,7 +119,7 @@ async fn bound_domain_account(sign_on: &SignOn, book: &AccountBook, subject: &st
         return Some(binding.domain.clone());
     }
     sign_on.subjects.records(subject).await.iter().find_map(|record| {
-        let own = record.holder.binding.as_ref().filter(|_| record.is_bound_to(subject));
+        let own = record.person.binding.as_ref().filter(|_| record.is_bound_to(subject));
         own.or_else(|| record.barred_bindings.get(subject))?.domain.clone()
     })
 }

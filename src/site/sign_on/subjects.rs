@@ -1,4 +1,4 @@
-//! An index of the register of people by the provider's accounts, so that a sign-in reads only its own records.
+//! An index of the person registry by the provider's accounts, so that a sign-in reads only its own records.
 //!
 //! The store sends a notice before a change can be read. Each search first takes those notices, so it is never behind.
 
@@ -15,7 +15,7 @@ use tokio::sync::Mutex;
 use tokio::task::unconstrained;
 
 use crate::people::machine::AddressRecord;
-use crate::people::register::{PREFIX, Register};
+use crate::people::register::{PREFIX, PersonRegistry};
 
 /// The store keeps only some thousands of notices.
 const TAKE_NOTICES_EVERY: Duration = Duration::from_millis(250);
@@ -57,8 +57,8 @@ impl Subjects {
     /// Whether an unreadable record may bind or bar this account. Call it after [`Self::records`].
     pub async fn may_be_hidden(&self, subject: &str) -> bool {
         let index = self.0.lock().await;
-        let register = Register(index.records.clone());
-        index.unreadable.iter().any(|key| register.may_hide(key, subject))
+        let registry = PersonRegistry(index.records.clone());
+        index.unreadable.iter().any(|key| registry.may_hide(key, subject))
     }
 
     pub async fn follow(&self) -> ! {
@@ -90,7 +90,7 @@ impl Index {
                 self.unreadable.insert(key);
                 continue;
             };
-            for subject in record.holder.subject.iter().chain(&record.barred_subjects) {
+            for subject in record.person.subject.iter().chain(&record.barred_subjects) {
                 let keys = self.keys.entry(fingerprint(subject.as_bytes())).or_default();
                 if !keys.contains(&key) {
                     keys.push(key.clone());
@@ -114,14 +114,14 @@ mod tests {
     #[tokio::test]
     async fn a_search_has_every_change_of_the_other_node_even_after_lost_notices() {
         let store = Arc::new(MemoryStore::new());
-        let register = Register(Records::join(store.clone(), "node1").await.unwrap());
+        let registry = PersonRegistry(Records::join(store.clone(), "node1").await.unwrap());
         let bind = async |numbers: std::ops::Range<usize>, subject: &str| {
             let change = |record: &mut AddressRecord| {
-                record.holder.subject = Some(subject.to_owned());
+                record.person.subject = Some(subject.to_owned());
                 Ok::<_, !>(())
             };
             for some in Vec::from_iter(numbers.map(|n| Address::of(&format!("{n}@x")))).chunks(64) {
-                register.edit(some, change).await.unwrap();
+                registry.edit(some, change).await.unwrap();
             }
         };
         bind(0..1, "anna").await;

@@ -183,7 +183,7 @@ pub(super) fn called(user: &str, from: (&str, Side), to: &TrunkPeer, settings: &
     let tel = Tel::parse(&number).ok()?;
     let translated = match (from.1, Side::from(to.side)) {
         (Side::Lync, Side::Phones) => {
-            let numbers = settings.rules.numbers(link(&to.name, settings));
+            let numbers = settings.session_config.numbers(link(&to.name, settings));
             match numbers.station(&tel).or_else(|| extension(&tel, &numbers)) {
                 Some(extension) => extension,
                 None if !has_plan(&numbers) && numbers.plan.dialled(&tel, numbers.link).by == By::Unchanged => {
@@ -193,7 +193,7 @@ pub(super) fn called(user: &str, from: (&str, Side), to: &TrunkPeer, settings: &
             }
         }
         (Side::Phones, Side::Lync) => {
-            let numbers = settings.rules.numbers(link(from.0, settings));
+            let numbers = settings.session_config.numbers(link(from.0, settings));
             // Without a dial plan, only Lync's own rules can complete a local number.
             let phone_context = if has_plan(&numbers) { numbers.phone_context } else { "" };
             let displayed = Numbers { phone_context, ..numbers }.shown(&tel_text(&tel));
@@ -230,7 +230,7 @@ pub(super) fn calling(user: &str, from: (&str, Side), to: &TrunkPeer, settings: 
         return called(user, from, to, settings);
     }
     let tel = Tel::parse(&format!("tel:{user}")).ok()?;
-    let numbers = settings.rules.numbers(link(&to.name, settings));
+    let numbers = settings.session_config.numbers(link(&to.name, settings));
     let by_plan = || {
         let dialled = numbers.plan.dialled(&tel, numbers.link);
         let is_short = matches!(dialled.by, By::Rule(_)) && dialled.number.len() <= EXTENSION_DIGITS_MAX;

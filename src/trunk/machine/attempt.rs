@@ -1,6 +1,6 @@
 //! An INVITE of ours that asks one peer for a new dialog (RFC 3261 §13.2, §17.1.1).
 
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::transaction::timeout_at;
 use lyncpin_proto::sip::transaction;
 use lyncpin_proto::sip::{Message, Uri};
@@ -37,10 +37,10 @@ pub(super) struct Attempt {
     pub peer: String,
     pub side: Side,
     pub invite: StoredMessage,
-    pub sent_at: Moment,
+    pub sent_at: Timestamp,
     pub stage: Stage,
     /// When the next stage must be reached.
-    pub until: Moment,
+    pub until: Timestamp,
     /// Another phone has answered. The CANCEL carries this reason.
     pub is_answered_elsewhere: bool,
     /// The peer has sent 180 Ringing.
@@ -62,7 +62,7 @@ impl Attempt {
     }
 
     /// The call is no longer wanted here. Returns the CANCEL, if it may be sent now.
-    pub fn give_up(&mut self, now: Moment, settings: &Settings) -> Option<Message> {
+    pub fn give_up(&mut self, now: Timestamp, settings: &Settings) -> Option<Message> {
         if !self.is_live() {
             return None;
         }
@@ -73,7 +73,7 @@ impl Attempt {
     }
 
     /// The first response after the call was given up allows the CANCEL.
-    pub fn cancel_late(&mut self, now: Moment, settings: &Settings) -> Option<Message> {
+    pub fn cancel_late(&mut self, now: Timestamp, settings: &Settings) -> Option<Message> {
         if self.stage != (Stage::GivenUp { is_cancelled: false }) {
             return None;
         }
@@ -181,7 +181,7 @@ impl Wanted<'_> {
         }
         // The peer refreshes the session, because it may not support UPDATE.
         message.headers.push("Session-Expires", format!("{};refresher=uas", settings.local_timer().interval_s));
-        message.headers.push("Min-SE", settings.rules.min_se_s.to_string());
+        message.headers.push("Min-SE", settings.session_config.min_se_s.to_string());
         if let Some(replaces) = self.replaces {
             message.headers.push("Replaces", replaces);
         }

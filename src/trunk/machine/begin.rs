@@ -96,10 +96,10 @@ impl Setup {
         if let Some(unknown) = header::unsupported(invite) {
             return Err((420, Some(("Unsupported", unknown))));
         }
-        let rules = &settings.rules;
+        let config = &settings.session_config;
         let requested_timer = RequestedTimer::by(invite);
-        if requested_timer.is_too_short(rules) {
-            return Err((422, Some(("Min-SE", rules.min_se_s.to_string()))));
+        if requested_timer.is_too_short(config) {
+            return Err((422, Some(("Min-SE", config.min_se_s.to_string()))));
         }
         let uri = Uri::parse(invite.request_uri().unwrap_or_default()).map_err(|_| (400, None))?;
         let is_emergency = is_emergency(invite, &uri, settings);
@@ -133,7 +133,7 @@ impl Setup {
             return Err((488, Some(header::no_encryption())));
         }
         let mut served = Served::new((from, side), flow, invite);
-        let agreed = requested_timer.agree(Some(settings.local_timer()), rules);
+        let agreed = requested_timer.agree(Some(settings.local_timer()), config);
         served.timer = agreed.map(|agreed| (Timer::new(Some(agreed), settings, now), requested_timer.is_supported));
         Ok(Self {
             origin: Origin::Invite { served: Box::new(served), tag: String::new() },

@@ -13,7 +13,7 @@
 //!
 //! The same happens after a planned switchover, so one doubtful response never ends a call.
 
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::rules::TIMER_F_MS;
 use lyncpin_proto::sip::{Message, StartLine};
 use serde::{Deserialize, Serialize};
@@ -44,16 +44,16 @@ const ACK_OVERDUE_MS: u64 = 8_000;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) struct Checks {
-    since: Moment,
-    next_at: Moment,
+    since: Timestamp,
+    next_at: Timestamp,
     /// Our INVITE was repeated, and a response is due by then.
-    response_due: Option<Moment>,
+    response_due: Option<Timestamp>,
     /// One entry for each response in a row that denies a dialog: the leg, and whether it was early.
     denials: Vec<(u32, bool)>,
 }
 
 impl Checks {
-    pub fn deadline(&self) -> Moment {
+    pub fn deadline(&self) -> Timestamp {
         self.response_due.map_or(self.next_at, |due| due.min(self.next_at))
     }
 

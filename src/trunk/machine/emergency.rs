@@ -13,7 +13,7 @@ const EXEMPT_MS: u64 = 2 * 3_600_000;
 /// the access code for an outside line, a plus, or the site's country code: Lync's dial plans make all of these.
 pub(super) fn number(user: &str, settings: &Settings) -> Option<String> {
     let tel = Tel::parse(&format!("tel:{user}")).ok()?;
-    let (plan, listed) = (&settings.rules.dial_plan, &settings.trunk.emergency_numbers);
+    let (plan, listed) = (&settings.session_config.dial_plan, &settings.trunk.emergency_numbers);
     let is_listed = |digits: &str| listed.iter().any(|emergency| emergency == digits);
     let is_dialled = |digits: &&str| {
         plan.is_emergency(digits)

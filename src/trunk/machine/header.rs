@@ -263,7 +263,7 @@ pub(super) fn no_encryption() -> (&'static str, String) {
 /// rings at several places once.
 pub(super) fn sign(message: &mut Message, side: Side, settings: &Settings) {
     let name = if message.method().is_some() { "User-Agent" } else { "Server" };
-    message.headers.push(name, &settings.rules.product);
+    message.headers.push(name, &settings.session_config.product);
     if side == Side::Lync {
         message.headers.push("ms-call-source", "non-ms-rtc");
     }

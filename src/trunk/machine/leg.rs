@@ -1,6 +1,6 @@
 //! One dialog of a call (RFC 3261 §12), in either role.
 
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::session_timer::{Agreed, Refresher};
 use lyncpin_proto::machine::transaction::{CSeqOrder, RemoteCSeq};
 use lyncpin_proto::sip::Message;
@@ -87,14 +87,14 @@ pub(super) struct Leg {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Timer {
     /// When to refresh, or when to end the call because the peer has not refreshed.
-    pub at: Moment,
+    pub at: Timestamp,
     pub interval_s: u32,
     pub is_ours: bool,
     pub is_agreed: bool,
 }
 
 impl Timer {
-    pub fn new(agreed: Option<Agreed>, settings: &Settings, now: Moment) -> Self {
+    pub fn new(agreed: Option<Agreed>, settings: &Settings, now: Timestamp) -> Self {
         let interval_s = agreed.unwrap_or(settings.local_timer()).interval_s;
         // As in a request of the peer, `uac` is the peer.
         let is_ours = agreed.is_none_or(|agreed| agreed.refresher == Refresher::Uas);
@@ -110,11 +110,11 @@ impl Timer {
     }
 
     /// Reads the 2xx to our INVITE or UPDATE. `uac` is the gateway here.
-    pub fn of_response(response: &Message, settings: &Settings, now: Moment) -> Self {
+    pub fn of_response(response: &Message, settings: &Settings, now: Timestamp) -> Self {
         let agreed = response.headers.session_expires().ok().flatten().map(|(seconds, refresher)| {
             let is_theirs = refresher.as_deref() == Some(Refresher::Uas.name());
             let refresher = if is_theirs { Refresher::Uac } else { Refresher::Uas };
-            Agreed { interval_s: seconds.clamp(settings.rules.min_se_s, 24 * 3600), refresher }
+            Agreed { interval_s: seconds.clamp(settings.session_config.min_se_s, 24 * 3600), refresher }
         });
         Self::new(agreed, settings, now)
     }
@@ -122,7 +122,7 @@ impl Timer {
 
 impl Leg {
     /// The callee's side of the dialog that an INVITE asks for (RFC 3261 §12.1.1).
-    pub fn of_caller(no: u32, peer: (&str, Side), invite: &Message, tag: String, now: Moment) -> Self {
+    pub fn of_caller(no: u32, peer: (&str, Side), invite: &Message, tag: String, now: Timestamp) -> Self {
         let text = |name: &str| bare(invite.headers.get(name).unwrap_or_default());
         let from = invite.headers.from().ok();
         let mut leg = Self {
@@ -158,7 +158,7 @@ impl Leg {
     }
 
     /// The caller's side of the dialog that a response to our INVITE begins (RFC 3261 §12.1.2).
-    pub fn of_called(no: u32, peer: (&str, Side), invite: &Message, response: &Message, now: Moment) -> Self {
+    pub fn of_called(no: u32, peer: (&str, Side), invite: &Message, response: &Message, now: Timestamp) -> Self {
         let text = |name: &str| bare(invite.headers.get(name).unwrap_or_default());
         let tag = |address: Result<lyncpin_proto::sip::NameAddr, _>| {
             address.ok().and_then(|address| address.tag().map(str::to_owned)).unwrap_or_default()

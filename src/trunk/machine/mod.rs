@@ -52,10 +52,10 @@ use std::sync::Arc;
 
 use lyncpin_proto::config::site::Sealed;
 use lyncpin_proto::config::{self, TrunkSide};
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::effect::NextHop;
 use lyncpin_proto::machine::input::FlowId;
-use lyncpin_proto::machine::rules::Rules;
+use lyncpin_proto::machine::rules::SessionConfig;
 use lyncpin_proto::machine::session_timer::{Agreed, Refresher};
 use lyncpin_proto::sip::Message;
 use serde::{Deserialize, Serialize};
@@ -94,7 +94,7 @@ impl From<TrunkSide> for Side {
 #[derive(Clone, Debug)]
 pub struct Settings {
     pub trunk: config::Trunk,
-    pub rules: Arc<Rules>,
+    pub session_config: Arc<SessionConfig>,
     /// Host and port of our Via and Contact towards peers without TLS: `gw.contoso.com:5066`.
     pub tcp: String,
     /// Host and port of our Via and Contact towards peers with TLS.
@@ -104,14 +104,14 @@ pub struct Settings {
 impl Settings {
     /// The session timer that the gateway asks for and offers (RFC 4028).
     fn local_timer(&self) -> Agreed {
-        let interval_s = self.trunk.session_expires_s.max(self.rules.min_se_s);
+        let interval_s = self.trunk.session_expires_s.max(self.session_config.min_se_s);
         Agreed { interval_s, refresher: Refresher::Uac }
     }
 }
 
 #[derive(Clone, Copy, Debug)]
 pub struct Context<'a> {
-    pub now: Moment,
+    pub now: Timestamp,
     pub settings: &'a Settings,
     pub peers: &'a Peers,
     /// The call that [`key_replaced`] leads to, if the message has such a key.
@@ -228,7 +228,7 @@ impl Note {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Call {
     names: key::Names,
-    began_at: Moment,
+    began_at: Timestamp,
     /// The caller and the called party, as the caller's INVITE named them.
     caller: String,
     called: String,
@@ -251,7 +251,7 @@ pub struct Call {
     checks: Option<checks::Checks>,
     /// An emergency call is exempt from the gateway's timers until then.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    emergency_until: Option<Moment>,
+    emergency_until: Option<Timestamp>,
     /// Addresses to call if the present one fails, the best one first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     alternatives: Vec<redirect::Alternative>,
@@ -271,7 +271,7 @@ pub struct Call {
 pub struct View<'c> {
     pub caller: &'c str,
     pub called: &'c str,
-    pub began_at: Moment,
+    pub began_at: Timestamp,
     pub is_answered: bool,
 }
 

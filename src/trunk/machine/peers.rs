@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use lyncpin_proto::config::Secret;
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::transaction::fingerprint;
 
 use super::{Settings, Side};
@@ -27,7 +27,7 @@ pub struct Peers {
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 struct Health {
     misses: u32,
-    failed_at: Option<Moment>,
+    failed_at: Option<Timestamp>,
     calls: usize,
 }
 
@@ -43,7 +43,7 @@ impl Peers {
     }
 
     /// From [`super::Effect::Tried`].
-    pub fn tried(&mut self, peer: &str, is_good: bool, now: Moment) {
+    pub fn tried(&mut self, peer: &str, is_good: bool, now: Timestamp) {
         let health = self.health_by_peer.entry(peer.to_owned()).or_default();
         health.failed_at = (!is_good).then_some(now);
         if is_good {
@@ -57,7 +57,7 @@ impl Peers {
     }
 
     /// Counts a new call.
-    pub fn began(&mut self, now: Moment) {
+    pub fn began(&mut self, now: Timestamp) {
         let second = now.0 / 1000;
         self.began = (second, if self.began.0 == second { self.began.1 + 1 } else { 1 });
     }
@@ -98,7 +98,7 @@ impl Peers {
     }
 
     /// Whether another call may begin.
-    pub(super) fn admits(&self, settings: &Settings, now: Moment) -> bool {
+    pub(super) fn admits(&self, settings: &Settings, now: Timestamp) -> bool {
         let this_second = if self.began.0 == now.0 / 1000 { self.began.1 } else { 0 };
         self.calls(settings) < settings.trunk.calls_max && this_second < settings.trunk.calls_per_second_max
     }
@@ -111,7 +111,7 @@ impl Peers {
         call: &str,
         is_emergency: bool,
         settings: &Settings,
-        now: Moment,
+        now: Timestamp,
     ) -> Vec<String> {
         let of_side = settings.trunk.peers.iter().filter(|peer| Side::from(peer.side) == side);
         let with_room = of_side.filter(|peer| is_emergency || self.health(&peer.name).calls < peer.calls_max);

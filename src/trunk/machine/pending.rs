@@ -1,6 +1,6 @@
 //! Responses to an INVITE that the peer has to confirm: with ACK (RFC 3261 §13.3.1.4, §17.2.1) or PRACK (RFC 3262 §3).
 
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::input::FlowId;
 use lyncpin_proto::machine::transaction::{Retransmission, timeout_at};
 use lyncpin_proto::sip::Message;
@@ -19,10 +19,10 @@ pub(super) struct Pending {
     pub flow: FlowId,
     pub message: StoredMessage,
     /// When to send it again. Failures are not sent again over a reliable transport.
-    pub again_at: Option<Moment>,
+    pub again_at: Option<Timestamp>,
     gap_ms: u64,
     /// Timer H: no confirmation will come any more.
-    pub until: Moment,
+    pub until: Timestamp,
     /// The leg and the CSeq of our own INVITE that this response answers. The confirmation is passed on there.
     pub source: Option<(u32, u32)>,
 }
@@ -33,7 +33,7 @@ impl Pending {
         to: (&str, FlowId),
         message: Message,
         source: Option<(u32, u32)>,
-        now: Moment,
+        now: Timestamp,
     ) -> Self {
         let is_repeated = message.status().is_some_and(|status| status < 300);
         let retransmission = Retransmission::first(now);
@@ -90,7 +90,7 @@ impl Pending {
     }
 
     /// Sends it again.
-    pub fn again(&mut self, now: Moment) -> Effect {
+    pub fn again(&mut self, now: Timestamp) -> Effect {
         if self.again_at.is_some() {
             let next = Retransmission::next(self.status(), self.gap_ms, now);
             (self.again_at, self.gap_ms) = (Some(next.at), next.interval_ms);

@@ -104,7 +104,7 @@ impl Step<'_> {
             if is_agreed {
                 let refresher = if is_ours { "uac" } else { "uas" };
                 message.headers.push("Session-Expires", format!("{interval_s};refresher={refresher}"));
-                message.headers.push("Min-SE", settings.rules.min_se_s.to_string());
+                message.headers.push("Min-SE", settings.session_config.min_se_s.to_string());
             }
         }
         if method == "INVITE" {

@@ -67,13 +67,13 @@ impl Step<'_> {
     fn changes_session(&mut self, no: u32, mut served: Served, message: &Message) {
         let (now, settings) = (self.now(), self.at.settings);
         let requested_timer = RequestedTimer::by(message);
-        if requested_timer.is_too_short(&settings.rules) {
-            return self.answer(no, &served, 422, Some(("Min-SE", settings.rules.min_se_s.to_string())));
+        if requested_timer.is_too_short(&settings.session_config) {
+            return self.answer(no, &served, 422, Some(("Min-SE", settings.session_config.min_se_s.to_string())));
         }
         let clash = self.clash(no, message);
         let Some(leg) = self.leg(no) else { return };
         let previous = leg.timer.agreed().unwrap_or(settings.local_timer());
-        let agreed = requested_timer.agree(Some(previous), &settings.rules);
+        let agreed = requested_timer.agree(Some(previous), &settings.session_config);
         served.timer = agreed.map(|agreed| (Timer::new(Some(agreed), settings, now), requested_timer.is_supported));
         match clash {
             Some(491) => self.answer(no, &served, 491, None),
@@ -168,7 +168,7 @@ impl Step<'_> {
             if peer_leg.timer.is_agreed {
                 let refresher = if peer_leg.timer.is_ours { "uac" } else { "uas" };
                 forward.headers.push("Session-Expires", format!("{};refresher={refresher}", peer_leg.timer.interval_s));
-                forward.headers.push("Min-SE", settings.rules.min_se_s.to_string());
+                forward.headers.push("Min-SE", settings.session_config.min_se_s.to_string());
             }
         }
         if let Some(rack) = rack {

@@ -1,6 +1,6 @@
 //! Time, lost connections, and the continuation on another node.
 
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::rules::TIMER_F_MS;
 use lyncpin_proto::sip::Message;
 use lyncpin_proto::sip::transaction::invite_key;
@@ -19,7 +19,7 @@ const RESPONSE_TIMEOUT_MS: u64 = 2_000;
 
 impl Call {
     /// [`super::Input::Tick`] is due at this time.
-    pub fn deadline(&self) -> Option<Moment> {
+    pub fn deadline(&self) -> Option<Timestamp> {
         let pending = self.pending.iter().flat_map(|pending| pending.again_at.into_iter().chain([pending.until]));
         let sent = self.sent.iter().flat_map(|sent| [sent.retry_at, sent.response_due, Some(sent.until)]).flatten();
         let attempts = self.attempts.iter().map(|attempt| attempt.until);
@@ -90,7 +90,7 @@ impl Step<'_> {
     }
 
     /// Responses that wait for ACK or PRACK.
-    fn confirmations_due(&mut self, now: Moment) {
+    fn confirmations_due(&mut self, now: Timestamp) {
         while let Some(at) = self.call.pending.iter().position(|pending| pending.until <= now) {
             let pending = self.call.pending.remove(at);
             if pending.is_final() && !pending.is_success() {
@@ -119,7 +119,7 @@ impl Step<'_> {
         self.effects.extend(again);
         if self.is_emergency() {
             // Without an ACK the called side would hang up.
-            let is_late = |until: Moment| until <= now.after_ms(TIMER_F_MS / 2);
+            let is_late = |until: Timestamp| until <= now.after_ms(TIMER_F_MS / 2);
             let late = self.call.pending.iter().filter(|pending| pending.is_success() && is_late(pending.until));
             for (no, cseq) in late.filter_map(|pending| pending.source).collect::<Vec<_>>() {
                 self.acknowledge(no, cseq, None);
@@ -128,7 +128,7 @@ impl Step<'_> {
     }
 
     /// Requests of ours in a dialog.
-    fn answers_due(&mut self, now: Moment) {
+    fn answers_due(&mut self, now: Timestamp) {
         while let Some(at) = self.call.sent.iter().position(|sent| sent.until <= now) {
             let sent = self.call.sent.remove(at);
             match sent.kind {

@@ -1,6 +1,6 @@
 //! Our own requests in a dialog, until their final responses.
 
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::transaction::{fingerprint, timeout_at};
 use lyncpin_proto::sip::Message;
 use serde::{Deserialize, Serialize};
@@ -27,9 +27,9 @@ pub(super) struct Sent {
     pub leg: u32,
     pub message: StoredMessage,
     /// Timer F, or how long a re-INVITE may ring.
-    pub until: Moment,
+    pub until: Timestamp,
     /// When to try again: there was no connection, or `is_refused`.
-    pub retry_at: Option<Moment>,
+    pub retry_at: Option<Timestamp>,
     /// It crossed a request of the peer. It is not open any more, and will be made again with the next CSeq.
     pub is_refused: bool,
     #[serde(rename = "why")]
@@ -37,7 +37,7 @@ pub(super) struct Sent {
     pub has_response: bool,
     /// This re-INVITE was repeated after a takeover, and a response is due by then.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub response_due: Option<Moment>,
+    pub response_due: Option<Timestamp>,
     pub is_cancelled: bool,
     /// The re-INVITE that gives the target of a transfer the media of the party that stays. Its kind is `Unwanted`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -73,7 +73,7 @@ pub(super) enum RequestKind {
 }
 
 impl Sent {
-    pub fn new(leg: u32, message: StoredMessage, until: Moment, kind: RequestKind) -> Self {
+    pub fn new(leg: u32, message: StoredMessage, until: Timestamp, kind: RequestKind) -> Self {
         Self {
             leg,
             message,

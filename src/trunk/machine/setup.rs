@@ -1,7 +1,7 @@
 //! A call in set-up: which peer is asked, which phones ring, who answers.
 
 use lyncpin_proto::config::TrunkPeer;
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::transaction::timeout_at;
 use lyncpin_proto::sip::{Message, Uri};
 use serde::{Deserialize, Serialize};
@@ -33,7 +33,7 @@ pub(super) struct Setup {
     /// Peers that have not been tried yet, in order.
     pub targets: Vec<String>,
     pub exact: Option<Exact>,
-    pub rings_until: Moment,
+    pub rings_until: Timestamp,
     pub redirects: u8,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub referrer: Option<Referrer>,
@@ -102,7 +102,7 @@ impl Step<'_> {
 
     /// When to give up a peer that has not begun to ring. The short timeouts exist for failover. At the last peer the
     /// caller decides, once the peer has answered at all (RFC 3261 §17.1.1.2).
-    fn failover_at(&self, peer: &str, stage: Stage, sent_at: Moment) -> Moment {
+    fn failover_at(&self, peer: &str, stage: Stage, sent_at: Timestamp) -> Timestamp {
         let trunk = &self.at.settings.trunk;
         let has_other = !self.call.alternatives.is_empty() || self.next_server(peer).is_some();
         let last = self.call.setup.as_ref().filter(|setup| setup.targets.is_empty() && !has_other);

@@ -1,6 +1,6 @@
 //! One input of a call: which dialog it concerns, and the rule that ends the other side.
 
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::input::FlowId;
 use lyncpin_proto::machine::transaction::timeout_at;
 use lyncpin_proto::sip::{Message, transaction};
@@ -49,7 +49,7 @@ impl Call {
 }
 
 impl Step<'_> {
-    pub fn now(&self) -> Moment {
+    pub fn now(&self) -> Timestamp {
         self.at.now
     }
 

@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
-use lyncpin_admin::feature::rules::rules;
+use lyncpin_admin::feature::rules::session_config;
 use lyncpin_lab::trunk::{Answering, PeerOptions, Phase, SeenCall, TrunkPeer};
 use lyncpin_node::actor::failover::takeover;
 use lyncpin_node::actor::node::Node as Core;
@@ -190,10 +190,10 @@ impl Site {
     async fn node(&self, name: &str, clock: Clock, mut listener: Listener) -> Node {
         let records = Records::join(self.store.clone(), name).await.unwrap();
         let cluster = Arc::new(Cluster { name: name.to_owned(), may_act: true.into(), trunks: self.trunks.clone() });
-        let rules = Arc::new(rules(&self.config, Arc::default(), dial_plan(&self.config).unwrap(), 0));
+        let config = Arc::new(session_config(&self.config, Arc::default(), dial_plan(&self.config).unwrap(), 0));
         let links = Links::new([(String::new(), None)]).unwrap();
         let no_front_ends = Arc::new(|_| -> BoxFuture<'static, _> { Box::pin(pending()) });
-        let core = Core::new(rules, clock, records.clone(), links, no_front_ends);
+        let core = Core::new(config, clock, records.clone(), links, no_front_ends);
         let core = Arc::new(Core { peers: Some(cluster.clone()), ..core });
         let address = listener.address();
         let answered_in_lync = Arc::<Mutex<Vec<AnsweredInLync>>>::default();

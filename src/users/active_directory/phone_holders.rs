@@ -33,7 +33,7 @@ pub(super) async fn admit(
     list.records().store().catch_up().await.map_err(CommitRefused::from)?;
     let list = list.clone();
     let deciding = spawn_blocking(move || {
-        let others = source_rows::entered(&list).chain(source_rows::read_from(&list, Source::File));
+        let others = source_rows::manual_rows(&list).chain(source_rows::read_from(&list, Source::File));
         let stored = source_rows::read_from(&list, Source::ActiveDirectory).map(|row| row.user);
         decide(&list.config, users, stored, others)
     });
@@ -131,7 +131,7 @@ mod tests {
     fn a_phone_stays_with_the_person_who_has_it() {
         let mut config = Config::default();
         config.dial_plan.company_number = Some("+1425555".to_owned());
-        for (stored, entered, read, admitted) in [
+        for (stored, manual, read, admitted) in [
             ("anna=5101 bert=5102", "", "anna=5101 bert=5101", "anna"),
             ("anna=5101 bert=5102", "", "anna=5101 bert=X5101 carl=+14255555101 dora=5101;phone=SEP1", "anna"),
             ("anna=5101 bert=5102", "", "anna=5102 bert=5101", "anna bert"),
@@ -145,7 +145,7 @@ mod tests {
             ("", "anna=5101", "anna=5101 bert=5101", "anna"),
             ("", "anna=5101 bert=5102", "anna=5102 bert=5101", "anna bert"),
         ] {
-            let others = users(entered).into_iter().map(|user| SourceRow::new(Source::Entered, user, None));
+            let others = users(manual).into_iter().map(|user| SourceRow::new(Source::Manual, user, None));
             let (kept, left_out) = decide(&config, users(read), users(stored).into_iter(), others);
             assert_eq!(kept.len() + left_out.len(), users(read).len());
             assert_eq!(Vec::from_iter(kept.into_iter().map(|user| user.id)).join(" "), admitted, "{stored} -> {read}");

@@ -17,7 +17,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use lyncpin_admin::{ApiError, Refusal};
 use lyncpin_node::memory_limit::NoRoom;
 use lyncpin_node::runtime::run_blocking;
-use lyncpin_node::store::kinds::ENTERED_CONTACTS;
+use lyncpin_node::store::kinds::MANUAL_CONTACTS;
 use lyncpin_node::store::site::Edit;
 use lyncpin_node::store::{Record, part_of};
 use lyncpin_proto::machine::dial_plan::DialPlan;
@@ -98,7 +98,7 @@ impl Users {
         let list = target.clone();
         let plan = self.dial_plan();
         let deciding = run_blocking(move || {
-            let mut changes = ContactChanges::new(list.listed_contacts(ENTERED_CONTACTS), plan);
+            let mut changes = ContactChanges::new(list.listed_contacts(MANUAL_CONTACTS), plan);
             decide(&mut changes).map(|result| (result, changes.changed, changes.shown))
         });
         let (result, changed, shown) = deciding.await.map_err(ApiError::refused)?;
@@ -108,7 +108,7 @@ impl Users {
 
         let mut by_key: BTreeMap<Arc<str>, BTreeMap<String, Option<ListedContact>>> = BTreeMap::new();
         for (id, next) in changed {
-            by_key.entry(bucket_of(ENTERED_CONTACTS, &id).into()).or_default().insert(id, next);
+            by_key.entry(bucket_of(MANUAL_CONTACTS, &id).into()).or_default().insert(id, next);
         }
         let is_outdated = AtomicBool::new(false);
         let apply = |key: &str, stored: Option<&ContactBucket>| {

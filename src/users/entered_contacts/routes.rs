@@ -13,7 +13,7 @@ use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
 use lyncpin_admin::{Done, ApiError, Role};
-use lyncpin_node::store::kinds::ENTERED_CONTACTS;
+use lyncpin_node::store::kinds::MANUAL_CONTACTS;
 use serde::Deserialize;
 use utoipa::IntoParams;
 use utoipa_axum::router::UtoipaMethodRouterExt;
@@ -74,7 +74,7 @@ struct Parameters {
 )]
 async fn list(State(state): Shared, Query(Parameters { search, limit }): Query<Parameters>) -> Response {
     let max = limit.unwrap_or(LISTED_USUAL).min(LISTED_MAX);
-    let find = move |users: &Users| ContactsView::find(users.list.listed_contacts(ENTERED_CONTACTS), &search, max);
+    let find = move |users: &Users| ContactsView::find(users.list.listed_contacts(MANUAL_CONTACTS), &search, max);
     read(&state, move |users| Json(find(users)).into_response()).await
 }
 
@@ -118,7 +118,7 @@ async fn export_workbook(State(state): Shared) -> Response {
 }
 
 fn all(users: &Users) -> ContactsView {
-    ContactsView::find(users.list.listed_contacts(ENTERED_CONTACTS), "", usize::MAX)
+    ContactsView::find(users.list.listed_contacts(MANUAL_CONTACTS), "", usize::MAX)
 }
 
 /// Add a contact.

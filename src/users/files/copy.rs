@@ -1,7 +1,7 @@
 //! The user list as a file of our own, and a digest with which two nodes check that they have the same users.
 
 use ::csv::{ReaderBuilder, StringRecord, WriterBuilder};
-use lyncpin_proto::machine::directory::{Appearance, AppearanceRef, Directory};
+use lyncpin_proto::machine::directory::{Appearance, AppearanceRef, UserIndex};
 use lyncpin_proto::machine::user_list::{People, Person};
 
 use super::file_users::FileUsers;
@@ -19,8 +19,8 @@ const HEAD: &str = "users";
 pub(super) fn write(users: &FileUsers) -> Vec<u8> {
     let mut writer = WriterBuilder::new().flexible(true).from_writer(Vec::new());
     // Writing into memory cannot fail.
-    let _ = writer.write_record([HEAD, &digest(users.directory.iter()).to_string()]);
-    for (row, entry) in users.directory.iter().enumerate() {
+    let _ = writer.write_record([HEAD, &digest(users.user_index.iter()).to_string()]);
+    for (row, entry) in users.user_index.iter().enumerate() {
         let _ = match users.people.texts(row) {
             Some(person) => {
                 let no_system = entry.system.is_none().then_some("");
@@ -61,12 +61,12 @@ pub(super) fn read(bytes: &[u8]) -> Option<FileUsers> {
         });
     }
 
-    let user_list = Directory::new(entries).ok()?;
+    let user_list = UserIndex::new(entries).ok()?;
     if digest(user_list.iter()).to_string() != head[1] {
         return None;
     }
     let people = People::with_employee_ids(people.iter().map(|(person, id)| (person, id.as_deref())));
-    Some(FileUsers { directory: user_list.into(), people: people.into() })
+    Some(FileUsers { user_index: user_list.into(), people: people.into() })
 }
 
 /// `None`: the field is missing or empty.
@@ -119,8 +119,8 @@ mod tests {
         }
     }
 
-    fn user_list(entries: &[Appearance]) -> Directory {
-        Directory::new(entries.to_vec()).unwrap()
+    fn user_list(entries: &[Appearance]) -> UserIndex {
+        UserIndex::new(entries.to_vec()).unwrap()
     }
 
     #[test]
@@ -130,16 +130,16 @@ mod tests {
         let entries = [entry("sip:a@contoso.com", "5101"), plain, elsewhere];
         let named = |name: &str| Person { name: name.into(), mail: "j@contoso.com".into(), ..Person::default() };
         let people = People::new(&[Person::default(), named("Jürgen, \"J\""), named("Jürgen 2")]);
-        let users = FileUsers { directory: Arc::new(user_list(&entries)), people: people.clone().into() };
+        let users = FileUsers { user_index: Arc::new(user_list(&entries)), people: people.clone().into() };
         let bytes = write(&users);
         let copy = read(&bytes).unwrap();
-        assert_eq!(copy.directory.iter().map(Appearance::from).collect::<Vec<_>>(), entries);
+        assert_eq!(copy.user_index.iter().map(Appearance::from).collect::<Vec<_>>(), entries);
         assert_eq!(*copy.people, people);
         let last_line = bytes[..bytes.len() - 1].iter().rposition(|byte| *byte == b'\n').unwrap();
         for cut in [0, 5, bytes.len() / 2, last_line + 1] {
             assert!(read(&bytes[..cut]).is_none(), "{cut} bytes are no copy");
         }
-        assert_eq!(read(&write(&FileUsers::default())).map(|empty| empty.directory.len()), Some(0));
+        assert_eq!(read(&write(&FileUsers::default())).map(|empty| empty.user_index.len()), Some(0));
     }
 
     #[test]

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use lyncpin_proto::machine::directory::Directory;
+use lyncpin_proto::machine::directory::UserIndex;
 use lyncpin_proto::machine::user_list::People;
 
 use super::copy::{PERSON_TEXTS, digest, digest_of_person};
@@ -10,7 +10,7 @@ use super::copy::{PERSON_TEXTS, digest, digest_of_person};
 /// The loaded content of a users file. Clones share it.
 #[derive(Clone, Debug, Default)]
 pub struct FileUsers {
-    pub directory: Arc<Directory>,
+    pub user_index: Arc<UserIndex>,
     /// In the order of the entries.
     pub people: Arc<People>,
 }
@@ -18,9 +18,9 @@ pub struct FileUsers {
 impl FileUsers {
     /// A digest of the entries, like [`digest`], and also of the names. Both are the same if the file has none.
     pub(crate) fn digest(&self) -> u64 {
-        let entries = self.directory.iter().enumerate();
+        let entries = self.user_index.iter().enumerate();
         let people = entries.filter_map(|(row, entry)| Some(digest_of_person(&entry, self.people.texts(row)?)));
-        people.fold(digest(self.directory.iter()), u64::wrapping_add)
+        people.fold(digest(self.user_index.iter()), u64::wrapping_add)
     }
 
     pub(crate) fn employee_id(&self, row: usize) -> Option<String> {
@@ -28,10 +28,10 @@ impl FileUsers {
     }
 }
 
-impl From<Arc<Directory>> for FileUsers {
+impl From<Arc<UserIndex>> for FileUsers {
     /// Without names.
-    fn from(user_list: Arc<Directory>) -> Self {
-        Self { directory: user_list, people: Arc::default() }
+    fn from(user_list: Arc<UserIndex>) -> Self {
+        Self { user_index: user_list, people: Arc::default() }
     }
 }
 
@@ -45,10 +45,10 @@ mod tests {
     #[test]
     fn a_new_name_is_another_list_and_no_names_are_no_difference() {
         let appearance = |user: &str| Appearance::new(format!("sip:{user}@contoso.com"), "tel:5101", "5101");
-        let user_list = Arc::new(Directory::new([appearance("alice"), appearance("bob")]).unwrap());
+        let user_list = Arc::new(UserIndex::new([appearance("alice"), appearance("bob")]).unwrap());
         let with = |names: [&str; 2]| {
             let people = names.map(|name| Person { name: name.into(), ..Person::default() });
-            FileUsers { directory: user_list.clone(), people: Arc::new(People::new(&people)) }.digest()
+            FileUsers { user_index: user_list.clone(), people: Arc::new(People::new(&people)) }.digest()
         };
         let plain = digest(user_list.iter());
         assert_eq!((FileUsers::from(user_list.clone()).digest(), with(["", ""])), (plain, plain));

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use lyncpin_node::memory_limit::{FILE_USER, ListSize, NoRoom, Room};
 use lyncpin_proto::config::{Config, Lines, NotText, Diagnostic, SAVE_AS_UTF8, Severity, decode, files, sort};
-use lyncpin_proto::machine::directory::{Directory, EntryFault, Fault};
+use lyncpin_proto::machine::directory::{UserIndex, EntryFault, Fault};
 use lyncpin_proto::machine::user_list::People;
 
 use super::decoding::Decoding;
@@ -121,7 +121,7 @@ pub(super) fn load_within(
     warnings.extend(systems(config, &user_list, &rows));
     warnings.extend(rows.iter().filter_map(Row::damage).take(DIAGNOSTICS_MAX));
     let people = People::with_employee_ids(rows.iter().map(|row| (&row.person, row.employee_id.as_deref())));
-    let users = FileUsers { directory: Arc::new(user_list), people: Arc::new(people) };
+    let users = FileUsers { user_index: Arc::new(user_list), people: Arc::new(people) };
     Ok(Loaded { users, leavers, warnings: shortened(warnings) })
 }
 
@@ -133,7 +133,7 @@ pub(super) fn diagnostic_of(entry: &EntryFault, rows: &[Row]) -> Diagnostic {
     rows[entry.row].diagnostic(&entry.fault, first)
 }
 
-fn shared_stations(user_list: &Directory, rows: &[Row]) -> Vec<Diagnostic> {
+fn shared_stations(user_list: &UserIndex, rows: &[Row]) -> Vec<Diagnostic> {
     let mut warnings = Vec::new();
     for shared in user_list.shared_stations().into_iter().take(FAULTS_MAX) {
         let first = &rows[shared.first_row];
@@ -150,7 +150,7 @@ fn shared_stations(user_list: &Directory, rows: &[Row]) -> Vec<Diagnostic> {
 
 /// Warns of users whose phone system has no link, and of links whose system has no users. These are warnings,
 /// so that all other users are served.
-fn systems(config: &Config, user_list: &Directory, rows: &[Row]) -> Vec<Diagnostic> {
+fn systems(config: &Config, user_list: &UserIndex, rows: &[Row]) -> Vec<Diagnostic> {
     let mut diagnostics = Vec::new();
     for row in rows {
         let Some(diagnostic) = unlinked_system(config, row.appearance.system.as_deref()) else { continue };
@@ -366,7 +366,7 @@ mod tests {
     fn users(name: &str, text: impl AsRef<[u8]>) -> Vec<Appearance> {
         let (_folder, config) = with_file(name, text);
         let loaded = load(&config, &Lines::default()).unwrap_or_else(|diagnostics| panic!("{diagnostics:#?}"));
-        loaded.users.directory.iter().skip(1).map(Appearance::from).collect()
+        loaded.users.user_index.iter().skip(1).map(Appearance::from).collect()
     }
 
     /// `line:column key rule` of each diagnostic.
@@ -491,9 +491,9 @@ mod tests {
             ["2: header device_from_line", "5: entry rows_disabled"],
             "a warning: the call manager may call phones otherwise"
         );
-        let directory =
+        let user_index =
             "DN,msRTCSIP-Line,msRTCSIP-PrimaryUserAddress\nX,tel:+14255550102;ext=5102,sip:bob@contoso.com\n";
-        assert_eq!(users("users.csv", directory), expected);
+        assert_eq!(users("users.csv", user_index), expected);
         let without = format!("{header}{}", row("dave", "True", "tel:+14255550105", "True"));
         assert_eq!(diagnostics("users.csv", without), ["2:5 line no_device"]);
         let without_user = format!("{header}{}", others.concat());
@@ -516,7 +516,7 @@ mod tests {
         let (_folder, config) = with_file("users.csv", &text);
         let loaded = load(&config, &Lines::default()).expect("no fault");
         assert_eq!(
-            loaded.users.directory.appearance("sip:u4@contoso.com", None).map(|user| user.device),
+            loaded.users.user_index.appearance("sip:u4@contoso.com", None).map(|user| user.device),
             Ok("5105".to_owned())
         );
         let warning = loaded.warnings[1].to_string();
@@ -562,7 +562,7 @@ mod tests {
             ("Ask Bert about changes", vec!["3"]),
         ] {
             let users = read(&format!("{row}\n{carl}"), &previous).expect("usable");
-            assert_eq!(Vec::from_iter(users.directory.iter().skip(1).map(|entry| entry.device)), expected, "{row}");
+            assert_eq!(Vec::from_iter(users.user_index.iter().skip(1).map(|entry| entry.device)), expected, "{row}");
         }
         assert!(read("a@x.test,tel:1,#N/A,Anna\n", &previous).is_err(), "no row is usable");
     }
@@ -643,16 +643,16 @@ mod tests {
         let warning = &loaded.warnings[0];
         assert!(!warning.is_fault());
         assert!(warning.allowed.starts_with("sip:bob@contoso.com and sip:alice@contoso.com"), "{}", warning.allowed);
-        let device = loaded.users.directory.appearance("sip:bob@contoso.com", None).map(|found| found.device);
+        let device = loaded.users.user_index.appearance("sip:bob@contoso.com", None).map(|found| found.device);
         assert_eq!(device, Ok("5101".to_owned()));
     }
 
     #[test]
     fn users_of_both_places_are_found() {
         let (_folder, config) = with_file("users.csv", "sip,line,device,licensed\nsip:bob@contoso.com,tel:2,5102,no\n");
-        let directory = load(&config, &Lines::default()).expect("good").users.directory;
-        assert!(directory.appearance("sip:alice@contoso.com", None).is_ok());
-        assert_eq!(directory.appearance("sip:bob@contoso.com", None), Err(Refusal::NoClientLicense));
+        let user_index = load(&config, &Lines::default()).expect("good").users.user_index;
+        assert!(user_index.appearance("sip:alice@contoso.com", None).is_ok());
+        assert_eq!(user_index.appearance("sip:bob@contoso.com", None), Err(Refusal::NoClientLicense));
     }
 
     #[test]

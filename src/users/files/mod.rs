@@ -62,7 +62,7 @@ pub(crate) use load::unlinked_system;
 pub use load::{Loaded, DIAGNOSTICS_MAX, load, load_after};
 pub(crate) use loss::{Loss, USERS_LOST};
 pub use lyncpin_node::memory_limit::MemoryLimit;
-pub use lyncpin_proto::machine::directory::{Appearance, AppearanceRef, Directory};
+pub use lyncpin_proto::machine::directory::{Appearance, AppearanceRef, UserIndex};
 pub use lyncpin_proto::machine::refusal::Refusal;
 pub use lyncpin_proto::text::csv_cell::csv_cell;
 pub(crate) use person::is_no_name;
@@ -71,6 +71,6 @@ pub use row::Absent;
 pub(crate) use skipped::{CUT_OFF, word_for_phone};
 pub(crate) use table::folded;
 pub use table::{Column, Table};
-pub use watch::{DirectoryWatch, NO_COPY, Reload, UsersList};
+pub use watch::{UsersFileWatch, NO_COPY, Reload, UsersList};
 
 pub(crate) use self::spreadsheet::{guarded, guarded_in_workbook, visible};

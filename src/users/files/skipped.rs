@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use lyncpin_proto::config::{Diagnostic, Severity};
-use lyncpin_proto::machine::directory::{Appearance, Directory, EntryFault, Fault, user_hash};
+use lyncpin_proto::machine::directory::{Appearance, UserIndex, EntryFault, Fault, user_hash};
 use lyncpin_proto::text::plural::counted;
 
 use super::columns::{HAS_LEFT, LEFT_ON, MAIL};
@@ -57,8 +57,8 @@ impl Skipped {
     }
 
     /// Takes out the rows of a file that repeat an earlier entry, and returns the list of the others.
-    pub fn take_repeated(&mut self, rows: &mut Vec<Row>) -> Result<Directory, Vec<EntryFault>> {
-        let list_of = |rows: &[Row]| Directory::new(rows.iter().map(|row| row.appearance.clone()));
+    pub fn take_repeated(&mut self, rows: &mut Vec<Row>) -> Result<UserIndex, Vec<EntryFault>> {
+        let list_of = |rows: &[Row]| UserIndex::new(rows.iter().map(|row| row.appearance.clone()));
         let faults = match list_of(rows) {
             Ok(list) => return Ok(list),
             Err(faults) => faults,
@@ -95,12 +95,12 @@ impl Skipped {
         let similar = Resemblances::new(self.rows.iter().map(Row::describe).enumerate());
         let stated = positions_by_user(rows);
         let is_new_phone = |entry: &&Appearance| {
-            previous.directory.appearances_of(&entry.sip).all(|had| !had.device.eq_ignore_ascii_case(&entry.device))
+            previous.user_index.appearances_of(&entry.sip).all(|had| !had.device.eq_ignore_ascii_case(&entry.device))
         };
         let given_away = BTreeSet::from_iter(
             rows.iter().map(|row| &row.appearance).filter(is_new_phone).map(Appearance::phone_hash),
         );
-        for (at, entry) in previous.directory.iter().enumerate() {
+        for (at, entry) in previous.user_index.iter().enumerate() {
             let (person, employee_id) = (previous.people.get(at), previous.employee_id(at));
             let before = Description { employee_id: employee_id.clone(), ..Description::new(&entry.into(), &person) };
             let has_key = |row: &&Row| {
@@ -184,7 +184,7 @@ pub(super) fn mark_words(rows: &mut [Row], previous: &dyn Fn() -> FileUsers) {
     }
     let previous = previous();
     for own in positions_by_user(rows).into_values() {
-        let present = previous.directory.appearances_of(&rows[own[0]].appearance.sip);
+        let present = previous.user_index.appearances_of(&rows[own[0]].appearance.sip);
         let present = Vec::from_iter(present.map(|entry| entry.device.to_owned()));
         let stated = Vec::from_iter(own.iter().map(|at| rows[*at].appearance.device.clone()));
         for (at, device) in own.into_iter().zip(&stated) {

@@ -40,7 +40,7 @@ fn with_file<T>(text: &str, read: impl FnOnce(&Config) -> T) -> T {
 /// `name|device` of the first user of a users file.
 fn watched(text: &str) -> String {
     let users = with_file(text, |config| load(config, &Lines::default()).unwrap().users);
-    format!("{}|{}", users.people.get(0).name, users.directory.view(0).device)
+    format!("{}|{}", users.people.get(0).name, users.user_index.view(0).device)
 }
 
 /// `name|numbers` of the first contact.
@@ -184,7 +184,7 @@ fn the_users_file_and_its_copy_have_ids_and_no_disabled_people() {
     let users = with_file(text, |config| load(config, &Lines::default()).unwrap().users);
     let copied = copy::read(&copy::write(&users)).unwrap();
     for users in [users, copied] {
-        assert_eq!((users.directory.len(), users.employee_id(0)), (1, Some("8".to_owned())));
+        assert_eq!((users.user_index.len(), users.employee_id(0)), (1, Some("8".to_owned())));
     }
 }
 
@@ -217,7 +217,7 @@ fn the_users_file_counts_skipped_rows_and_names_unknown_states() {
     let mut warnings = Vec::from_iter(loaded.warnings.iter().map(|one| (one.rule, one.value.as_deref().unwrap())));
     warnings.sort_unstable();
     assert_eq!(warnings, [("no_phone", "1 row"), ("rows_disabled", "3 rows"), ("status_unknown", "\"Garden leave\"")]);
-    assert_eq!(loaded.users.directory.len(), 1);
+    assert_eq!(loaded.users.user_index.len(), 1);
 }
 
 #[test]

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant, SystemTime};
 use arc_swap::ArcSwap;
 use lyncpin_node::memory_limit::Room;
 use lyncpin_proto::config::{Config, LastGood, Lines, Diagnostic};
-use lyncpin_proto::machine::directory::Directory;
+use lyncpin_proto::machine::directory::UserIndex;
 use parking_lot::Mutex;
 
 use super::copy;
@@ -71,10 +71,10 @@ pub struct UsersList {
     pub is_new: bool,
 }
 
-/// Publishes the newest valid user list. Readers call [`DirectoryWatch::current`] for each sign-in or event
+/// Publishes the newest valid user list. Readers call [`UsersFileWatch::current`] for each sign-in or event
 /// and never wait. An older user list stays in memory while a reader uses it.
 #[derive(Debug)]
-pub struct DirectoryWatch {
+pub struct UsersFileWatch {
     current: ArcSwap<FileUsers>,
     leavers: Mutex<Leavers>,
     digest: AtomicU64,
@@ -92,7 +92,7 @@ pub struct DirectoryWatch {
     modified: Mutex<Option<SystemTime>>,
 }
 
-impl DirectoryWatch {
+impl UsersFileWatch {
     /// Loads the user list for the first time. After an `Err` the gateway should not start.
     pub fn open(config: &Config, lines: &Lines) -> Result<(Self, Vec<Diagnostic>), Vec<Diagnostic>> {
         let seen = SeenFile::before_reading(config.users.file.as_deref());
@@ -128,7 +128,7 @@ impl DirectoryWatch {
         }
         self.copies = Some(copies);
         if let Some((loss, copy)) = lost {
-            self.digest = AtomicU64::new(copy::digest(copy.directory.iter()));
+            self.digest = AtomicU64::new(copy::digest(copy.user_index.iter()));
             self.current.store(Arc::new(copy));
             let fault = self.hold_back(&mut self.seen.lock(), loss);
             return (self, Some(fault));
@@ -154,7 +154,7 @@ impl DirectoryWatch {
         // Each user has a line at least. Counting them keeps a start short.
         Loss::detect_in_users_file(memchr::memchr_iter(b'\n', &bytes).count(), after)?;
         let copy = copy::read(&bytes)?;
-        Some((Loss::detect_in_users_file(copy.directory.len(), after)?, copy))
+        Some((Loss::detect_in_users_file(copy.user_index.len(), after)?, copy))
     }
 
     fn hold_back(&self, seen: &mut Seen, loss: Loss) -> Diagnostic {
@@ -184,7 +184,7 @@ impl DirectoryWatch {
     /// `reported`: the warnings of a file that is in use, or the faults of one that is not.
     fn new(config: &Config, file: SeenFile, users: FileUsers, leavers: Leavers, reported: &[Diagnostic]) -> Self {
         Self {
-            digest: AtomicU64::new(copy::digest(users.directory.iter())),
+            digest: AtomicU64::new(copy::digest(users.user_index.iter())),
             current: ArcSwap::from_pointee(users),
             leavers: Mutex::new(leavers),
             diagnostics: ArcSwap::from_pointee(reported.iter().filter(|diagnostic| diagnostic.is_fault()).cloned().collect()),
@@ -210,8 +210,8 @@ impl DirectoryWatch {
         }
     }
 
-    pub fn current(&self) -> Arc<Directory> {
-        self.current.load().directory.clone()
+    pub fn current(&self) -> Arc<UserIndex> {
+        self.current.load().user_index.clone()
     }
 
     /// Whether the file marks this person as having left.
@@ -249,7 +249,7 @@ impl DirectoryWatch {
     pub(crate) fn list(&self) -> UsersList {
         let replaced = *self.replaced.lock();
         UsersList {
-            count: self.current.load().directory.len(),
+            count: self.current.load().user_index.len(),
             digest: self.digest.load(Ordering::Relaxed),
             is_new: replaced.is_some_and(|at| at.elapsed() < NEW),
         }
@@ -289,14 +289,14 @@ impl DirectoryWatch {
             PollOutcome::Settling => return Reload::Settling,
             PollOutcome::Read(loaded) => loaded,
         };
-        let loss = loaded.as_ref().ok().and_then(|loaded| self.loss(seen, loaded.users.directory.len()));
+        let loss = loaded.as_ref().ok().and_then(|loaded| self.loss(seen, loaded.users.user_index.len()));
         *self.modified.lock() = seen.file.modified();
         seen.held = None;
         seen.is_loss_accepted = false;
         match loaded {
             Ok(Loaded { users: read, leavers, warnings }) => {
-                let users = read.directory.len();
-                let digest = copy::digest(read.directory.iter());
+                let users = read.user_index.len();
+                let digest = copy::digest(read.user_index.iter());
                 if let Some(loss) = loss
                     && digest != self.digest.load(Ordering::Relaxed)
                 {
@@ -345,7 +345,7 @@ mod tests {
     struct Rig {
         _folder: tempfile::TempDir,
         path: PathBuf,
-        watch: DirectoryWatch,
+        watch: UsersFileWatch,
         writes: u64,
     }
 
@@ -360,7 +360,7 @@ mod tests {
             fs::write(&path, ONE).expect("write");
             let mut config = Config::default();
             config.users.file = Some(path.clone());
-            let (watch, warnings) = DirectoryWatch::open(&config, &Lines::default()).expect("good");
+            let (watch, warnings) = UsersFileWatch::open(&config, &Lines::default()).expect("good");
             assert_eq!(warnings, []);
             Self { _folder: folder, path, watch, writes: 0 }
         }
@@ -430,7 +430,7 @@ mod tests {
 
     #[test]
     fn without_a_file_there_is_nothing_to_watch() {
-        let (watch, _) = DirectoryWatch::open(&Config::embedded(), &Lines::default()).expect("good");
+        let (watch, _) = UsersFileWatch::open(&Config::embedded(), &Lines::default()).expect("good");
         assert_eq!((watch.current().len(), watch.look()), (20, Reload::Unchanged));
     }
 
@@ -442,7 +442,7 @@ mod tests {
         config.node.data_dir = folder.path().join("data");
         config.users.file = Some(folder.path().join("users.csv"));
         let write = |text: &str| fs::write(folder.path().join("users.csv"), text).expect("write");
-        let begin = || DirectoryWatch::begin(&config, &Lines::default(), LastGood::of(&config));
+        let begin = || UsersFileWatch::begin(&config, &Lines::default(), LastGood::of(&config));
 
         write(BROKEN);
         assert_eq!(begin().expect_err("there is no copy yet")[0].rule, "sip_address");
@@ -478,7 +478,7 @@ mod tests {
         let mut config = Config::embedded();
         config.node.data_dir = folder.path().join("file");
         fs::write(&config.node.data_dir, "").expect("write");
-        let (watch, reported) = DirectoryWatch::begin(&config, &Lines::default(), LastGood::of(&config)).expect("good");
+        let (watch, reported) = UsersFileWatch::begin(&config, &Lines::default(), LastGood::of(&config)).expect("good");
         assert_eq!((watch.current().len(), reported[0].rule, reported[0].is_fault()), (20, "no_copy", false));
     }
 }

@@ -23,11 +23,11 @@ const CANDIDATES_MAX: usize = 8;
 /// A change of this many people is never held back, however small the site is.
 pub(super) const HANDFUL: usize = 5;
 /// A change of at most half of the people is held back only if this many have something to lose.
-const AT_STAKE_MIN: usize = 10;
+const AT_RISK_MIN: usize = 10;
 
 /// The data that a successor would inherit from a person.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Stake {
+pub enum InheritedData {
     #[default]
     Nothing,
     /// Recent calls, which the person would find after a first sign-in to the phone page.
@@ -57,7 +57,7 @@ pub struct Person {
     pub has_domain_account: bool,
     /// The address that now has the person's domain account or edited entry.
     pub identified_at: Option<Address>,
-    pub stake: Stake,
+    pub inherited_data: InheritedData,
     pub without_row: WithoutRow,
     /// The addresses of people who are known to be others.
     pub colleagues: Vec<Address>,
@@ -105,11 +105,11 @@ impl Extent {
         count > HANDFUL && count * 5 > self.people_count
     }
 
-    /// `at_stake_count`: those of the changed people who have something to lose.
-    fn holds_back(self, changed_count: usize, at_stake_count: usize) -> bool {
+    /// `at_risk_count`: those of the changed people who have something to lose.
+    fn holds_back(self, changed_count: usize, at_risk_count: usize) -> bool {
         let changed_count = changed_count.max(self.changed_count);
         let are_most = changed_count * 2 > self.people_count;
-        self.are_many(changed_count) && (at_stake_count >= AT_STAKE_MIN || (are_most && at_stake_count > 0))
+        self.are_many(changed_count) && (at_risk_count >= AT_RISK_MIN || (are_most && at_risk_count > 0))
     }
 }
 
@@ -285,7 +285,7 @@ impl<'m> Matching<'m> {
                 self.results[*at] = MatchResult::HeldBack(candidates);
             }
         }
-        conflicts.retain(|at, conflict| conflict.is_held_back || is_at_stake(&self.people[*at], conflict));
+        conflicts.retain(|at, conflict| conflict.is_held_back || is_at_risk(&self.people[*at], conflict));
         conflicts
     }
 
@@ -300,14 +300,14 @@ impl<'m> Matching<'m> {
         if changed.is_empty() || extent.are_many(leavers.len()) {
             changed.append(&mut leavers);
         }
-        let at_stake_count = changed.iter().filter(|at| is_at_stake(&self.people[**at], &conflicts[*at])).count();
-        if extent.holds_back(changed.len(), at_stake_count) { changed } else { BTreeSet::new() }
+        let at_risk_count = changed.iter().filter(|at| is_at_risk(&self.people[**at], &conflicts[*at])).count();
+        if extent.holds_back(changed.len(), at_risk_count) { changed } else { BTreeSet::new() }
     }
 
     /// Lets rows overwrite the entries at their address if nothing must be kept, so that Lync stays signed in.
     fn replace(&mut self) {
         for (at, person) in self.people.iter().enumerate() {
-            let keeps_nothing = person.stake == Stake::Nothing || person.answer == Some(Answer::Successor);
+            let keeps_nothing = person.inherited_data == InheritedData::Nothing || person.answer == Some(Answer::Successor);
             if keeps_nothing
                 && self.results[at] == MatchResult::Absent
                 && let [rows] = self.free_rows(at, |person, rows| person.address == rows.address)[..]
@@ -360,8 +360,8 @@ fn is_candidate(person: &Person, rows: &Rows) -> bool {
     }
 }
 
-fn is_at_stake(person: &Person, conflict: &IdentityConflict) -> bool {
-    person.stake == Stake::Access || (person.stake == Stake::Calls && conflict.kind != Kind::Phone)
+fn is_at_risk(person: &Person, conflict: &IdentityConflict) -> bool {
+    person.inherited_data == InheritedData::Access || (person.inherited_data == InheritedData::Calls && conflict.kind != Kind::Phone)
 }
 
 fn suggests_successor(IdentityConflict { before, candidates, kind, .. }: &IdentityConflict) -> bool {
@@ -371,7 +371,7 @@ fn suggests_successor(IdentityConflict { before, candidates, kind, .. }: &Identi
 /// Whether rows only correct the key of a person who has nothing to inherit, and who would otherwise be listed twice.
 fn is_correction(person: &Person, rows: &Rows) -> bool {
     let (before, now) = (&person.description, &rows.description);
-    person.stake == Stake::Nothing
+    person.inherited_data == InheritedData::Nothing
         && (before.shares_name(now) || before.has_respelt_name(now))
         && before.shares_phone(now)
         && !before.differs_in_address(now)

@@ -35,12 +35,12 @@ fn find(people: &[Person], rows: &[Rows]) -> BTreeSet<usize> {
     // Each holder of an id with the rows that state it, and apart from them the pairs in which the other keys agree.
     let mut doubtful = Vec::new();
     let mut confirmed = BTreeMap::new();
-    for (holder, Person { description, .. }) in people.iter().enumerate() {
+    for (person_index, Person { description, .. }) in people.iter().enumerate() {
         let Some(&at) = description.employee_id.as_ref().and_then(|id| by_id.get(id)) else { continue };
         if description.is_contradicted_by(&rows[at].description) {
-            doubtful.push((holder, at));
+            doubtful.push((person_index, at));
         } else {
-            confirmed.insert(holder, at);
+            confirmed.insert(person_index, at);
         }
     }
     let mut misplaced = BTreeSet::new();
@@ -51,8 +51,8 @@ fn find(people: &[Person], rows: &[Rows]) -> BTreeSet<usize> {
     let confirmed_rows = BTreeSet::from_iter(confirmed.values());
     let similar_people = Resemblances::new(people.iter().map(|person| person.description.clone()).enumerate());
     let similar_rows = Resemblances::new(rows.iter().map(|rows| rows.description.clone()).enumerate());
-    for &(holder, at) in &doubtful {
-        let (before, now) = (&people[holder].description, &rows[at].description);
+    for &(person_index, at) in &doubtful {
+        let (before, now) = (&people[person_index].description, &rows[at].description);
         // The holder may have moved to the desk and the address of a namesake who has left.
         let others = if before.shares_name(now) { BTreeSet::new() } else { similar_people.find(now) };
         for other in others {
@@ -69,10 +69,10 @@ fn find(people: &[Person], rows: &[Rows]) -> BTreeSet<usize> {
         }
     }
     // One person may take over a colleague's address and desk. If many do, the ids were sorted together with the names.
-    let is_at_colleague = |(holder, at): &&(usize, usize)| {
+    let is_at_colleague = |(person_index, at): &&(usize, usize)| {
         let now = &rows[*at].description;
         let mut others = similar_people.find(now).into_iter().map(|other| &people[other].description);
-        !people[*holder].description.shares_mail(now) && others.any(|one| one.shares_mail(now) && one.shares_phone(now))
+        !people[*person_index].description.shares_mail(now) && others.any(|one| one.shares_mail(now) && one.shares_phone(now))
     };
     let displaced = Vec::from_iter(doubtful.iter().filter(is_at_colleague).map(|(_, at)| *at));
     if displaced.len() > HANDFUL {
@@ -81,7 +81,7 @@ fn find(people: &[Person], rows: &[Rows]) -> BTreeSet<usize> {
 
     // In a column that has slipped, a leaver's id may stand in a newcomer's row.
     if !misplaced.is_empty() {
-        doubtful.retain(|(holder, at)| people[*holder].description.has_entirely_other_name(&rows[*at].description));
+        doubtful.retain(|(person_index, at)| people[*person_index].description.has_entirely_other_name(&rows[*at].description));
         misplaced.extend(doubtful.iter().map(|(_, at)| at));
     }
     misplaced

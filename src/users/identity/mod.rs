@@ -19,7 +19,7 @@ use lyncpin_admin::auth::identity::Identity;
 use lyncpin_admin::{Done, ApiError};
 use lyncpin_proto::machine::person_id::Address;
 
-pub use self::comparison::{Comparison, Extent, MatchResult, Person, Rows, Stake, WithoutRow, compare};
+pub use self::comparison::{Comparison, Extent, MatchResult, Person, Rows, InheritedData, WithoutRow, compare};
 pub use self::description::{Description, Key, Resemblances};
 pub use self::kind::Kind;
 pub use self::misplaced::remove_misplaced_ids;
@@ -31,12 +31,12 @@ use crate::routes::import::{Plan, PresentList};
 
 pub type EntryChange<'a> = BoxFuture<'a, Result<Done, ApiError>>;
 
-/// The register of people, as the sources need it.
-pub trait PeopleRegister: Send + Sync {
+/// The person registry, as the sources need it.
+pub trait RegistryAccess: Send + Sync {
     /// The list, with the stakes that the last review has found.
     fn present_list(&self) -> PresentList;
 
-    /// Compares the register with the sources, and notes the people who have just got an account or a call.
+    /// Compares the registry with the sources, and notes the people who have just got an account or a call.
     fn update(&self) -> BoxFuture<'_, Result<(), ApiError>>;
 
     /// Stores the rows of an import, and the questions about those that are held back.

@@ -250,7 +250,7 @@ async fn save(state: &AdminState, sender: &Identity, mut id: String, expected: u
         Ok(done) => {
             if id.is_empty() {
                 // It stays empty if an administrator has removed the user meanwhile.
-                id = entered(state, appearance).await.map(|user| user.id).unwrap_or_default();
+                id = manual_user(state, appearance).await.map(|user| user.id).unwrap_or_default();
             } else if current(state, id.clone()).await.is_none() {
                 id = successor(state, appearance.device, person).await.unwrap_or_default();
             }
@@ -309,9 +309,9 @@ async fn refusal_response(state: &AdminState, id: String, reason: ApiError) -> R
     }
 }
 
-pub async fn entered(state: &AdminState, appearance: Appearance) -> Option<ListedUserView> {
+pub async fn manual_user(state: &AdminState, appearance: Appearance) -> Option<ListedUserView> {
     let find = move |backend: &dyn Backend| {
-        let found = all_like(backend, &appearance.sip, Some(Source::Entered));
+        let found = all_like(backend, &appearance.sip, Some(Source::Manual));
         found.into_iter().find(|user| entry_of(user.clone()).appearance == appearance)
     };
     state.scans.run(state.backend(), find).await.ok().flatten()
@@ -320,7 +320,7 @@ pub async fn entered(state: &AdminState, appearance: Appearance) -> Option<Liste
 /// The id of the entry that has replaced an edited one. It may have another generated address than the request.
 async fn successor(state: &AdminState, device: String, person: Person) -> Option<String> {
     let find = move |backend: &dyn Backend| {
-        let found = all_like(backend, &device, Some(Source::Entered));
+        let found = all_like(backend, &device, Some(Source::Manual));
         found.into_iter().find(|user| user.device == device && user.name == person.name).map(|user| user.id)
     };
     state.scans.run(state.backend(), find).await.ok().flatten()

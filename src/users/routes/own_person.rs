@@ -24,7 +24,7 @@ pub(super) fn check_entry(
     };
     let Some(ending) = ends else { return Ok(()) };
     let list = users.list.in_use();
-    let mut lines = list.directory.appearances_of(&ending.appearance.sip);
+    let mut lines = list.user_index.appearances_of(&ending.appearance.sip);
     // A new entry overrides all lines of other sources.
     if before.is_some() && lines.any(|other| other.licensed && other.line != ending.appearance.line) {
         return Ok(());

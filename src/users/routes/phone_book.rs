@@ -16,7 +16,7 @@ use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::routes;
 
 use crate::feature::Users;
-use crate::phone_book_view::{DirectoryColumn, DirectoryEntryView};
+use crate::phone_book_view::{PhoneBookColumn, DirectoryEntryView};
 
 /// Entries in one answer.
 const LIMIT_MAX: usize = 1_000;
@@ -37,7 +37,7 @@ struct Parameters {
     /// A column by which the list is sorted; -name: from its last value. Without it, those with words that begin as the
     /// search does come first, each in order of names.
     #[param(value_type = Option<String>, pattern = "^-?(name|department|number|state)$", example = "department")]
-    sort: Option<SortOrder<DirectoryColumn>>,
+    sort: Option<SortOrder<PhoneBookColumn>>,
     #[param(default = json!(LIMIT_USUAL), maximum = 1_000)]
     limit: Option<usize>,
 }

@@ -3,12 +3,12 @@
 use lyncpin_cti::Output;
 use lyncpin_proto::config::{Cti, PhoneSystem, Secret};
 use lyncpin_proto::csta::{ConnectionId, MonitorObject, Service};
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::link::{LinkRequest, InvokeId};
 
 use super::deliveries;
 
-const NOW: Moment = Moment(1_000_000);
+const NOW: Timestamp = Timestamp(1_000_000);
 
 /// The result does not depend on how the bytes are split, and everything pending ends after its time limit.
 pub fn conversation(data: &[u8]) {

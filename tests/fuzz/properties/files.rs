@@ -42,8 +42,8 @@ fn users(data: &[u8], name: &str) {
     match files::load(&config, &Lines::default()) {
         Ok(loaded) => {
             are_reported(&loaded.warnings, data);
-            for one in loaded.users.directory.iter().filter(|one| one.licensed) {
-                let found = loaded.users.directory.appearance(one.sip, Some(one.line));
+            for one in loaded.users.user_index.iter().filter(|one| one.licensed) {
+                let found = loaded.users.user_index.appearance(one.sip, Some(one.line));
                 assert!(matches!(found, Ok(_) | Err(Refusal::UserAmbiguous)), "{one:?} is in the directory: {found:?}");
             }
         }

@@ -4,12 +4,12 @@ use lyncpin_cti::Output;
 use lyncpin_cti::icws::sse::EventReader;
 use lyncpin_proto::config::{Cti, PhoneSystem, Secret};
 use lyncpin_proto::csta::{ConnectionId, MonitorObject, Service};
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::link::{LinkRequest, InvokeId};
 
 use super::deliveries;
 
-const NOW: Moment = Moment(1_000_000);
+const NOW: Timestamp = Timestamp(1_000_000);
 
 /// The events do not depend on how the bytes are split.
 pub fn events(data: &[u8]) {

@@ -4,12 +4,12 @@ use lyncpin_cti::Output;
 use lyncpin_cti::csta::frame::{self, FRAME_BYTES_MAX, Frame, FrameReader};
 use lyncpin_proto::config::{Cti, PhoneSystem, Secret};
 use lyncpin_proto::csta::Service;
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::link::{LinkRequest, InvokeId};
 
 use super::deliveries;
 
-const NOW: Moment = Moment(1_000_000);
+const NOW: Timestamp = Timestamp(1_000_000);
 
 /// The frames do not depend on how the stream is split, use little memory, and contain exactly the stream's bytes.
 pub fn frames(data: &[u8]) {

@@ -5,7 +5,7 @@ use lyncpin_presence::machine::document::{
     Batch, Categories, DocumentError, Fault, Publish, ResourceList, RoamingData, parts,
 };
 use lyncpin_presence::machine::pool::{Effect, Input, Pool, PoolMemory, PoolRequest, Settings};
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::sip::Message;
 use lyncpin_proto::sip::stream::{Frame, Framer};
 
@@ -38,7 +38,7 @@ pub fn documents(data: &[u8]) {
 /// the one before.
 pub fn conversation(data: &[u8]) {
     let came = deliveries(data).map(|pieces| {
-        let mut now = Moment(1_000_000);
+        let mut now = Timestamp(1_000_000);
         let settings = Settings { watcher: Some("sip:watch@lab.example".to_owned()), ..Settings::default() };
         let mut pool = Pool::new(settings);
         let mut came = pool.step(Input::Tick, now);

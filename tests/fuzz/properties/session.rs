@@ -3,17 +3,17 @@
 use std::sync::{Arc, LazyLock};
 
 use bytes::Bytes;
-use lyncpin::gateway::rules;
+use lyncpin::gateway::session_config;
 use lyncpin_cluster::{Limit, compression, envelope};
 use lyncpin_node::store::RecordBody;
 use lyncpin_proto::config::Config;
 use lyncpin_proto::csta::{Payload, decode};
-use lyncpin_proto::id::{Moment, SessionId};
+use lyncpin_proto::id::{Timestamp, SessionId};
 use lyncpin_proto::machine::dial_plan::DialPlan;
-use lyncpin_proto::machine::directory::{Appearance, Directory};
+use lyncpin_proto::machine::directory::{Appearance, UserIndex};
 use lyncpin_proto::machine::effect::Effect;
 use lyncpin_proto::machine::input::{FlowId, Input, Retire};
-use lyncpin_proto::machine::rules::Rules;
+use lyncpin_proto::machine::rules::SessionConfig;
 use lyncpin_proto::machine::service_request::RequestId;
 use lyncpin_proto::machine::session::{Context, Session};
 use lyncpin_proto::machine::sign_in::{SignIn, sign_in};
@@ -21,15 +21,15 @@ use lyncpin_proto::machine::transaction::OpenRequest;
 use lyncpin_proto::sip::Message;
 
 const FLOW: FlowId = FlowId(1);
-const BEGAN: Moment = Moment(1_700_000_000_000);
+const BEGAN: Timestamp = Timestamp(1_700_000_000_000);
 /// A dialog of a real user has fewer steps. Longer scripts only take time.
 const STEPS_MAX: usize = 200;
 
-static RULES: LazyLock<Rules> = LazyLock::new(|| {
+static CONFIG: LazyLock<SessionConfig> = LazyLock::new(|| {
     let alice = Appearance::new("sip:alice@contoso.com", "tel:+14255550101;ext=5101", "5101");
     let bob = Appearance::new("sip:bob@contoso.com", "tel:+14255550102;ext=5102", "5102");
-    let directory = Directory::new([alice, bob]).expect("good entries");
-    rules(&Config::embedded(), Arc::new(directory), DialPlan::default(), 5060)
+    let user_index = UserIndex::new([alice, bob]).expect("good entries");
+    session_config(&Config::embedded(), Arc::new(user_index), DialPlan::default(), 5060)
 });
 
 const INVITE: &str = include_str!("../../samples/rcc/A01-c2g-INVITE-RequestSystemStatus.sip");
@@ -40,7 +40,7 @@ fn sample(text: &'static str) -> Message {
 }
 
 fn signed_in() -> Session {
-    let cx = Context { rules: &RULES, now: BEGAN };
+    let cx = Context { config: &CONFIG, now: BEGAN };
     let invite = sample(INVITE);
     let open = OpenRequest::of(FLOW, &invite).expect("a good INVITE");
     match sign_in(cx, SessionId::new("gw1-5f7a2c19"), FLOW, &invite, &open, |_| None, |_| Some("cm1".to_owned())) {
@@ -83,7 +83,7 @@ pub fn record(data: &[u8]) {
     assert_eq!(compression::expand(&compressed, Session::DICTIONARY).expect("it was just compressed"), written);
     let (again, _) = envelope::decode::<Session>(Session::KIND, Session::KEYS, &written).expect("it was just written");
     assert_eq!(record_of(&again), record_of(&session));
-    let cx = Context { rules: &RULES, now: BEGAN };
+    let cx = Context { config: &CONFIG, now: BEGAN };
     let mut request_ids = Vec::new();
     // The messages may repeat damaged content of the record, so they are not checked.
     session.resume(cx);
@@ -131,14 +131,14 @@ pub fn steps(data: &[u8]) {
                 assert!(unknown.is_empty());
                 session = read;
                 request_ids.clear();
-                if carried_out(session.resume(Context { rules: &RULES, now }), &mut request_ids) {
+                if carried_out(session.resume(Context { config: &CONFIG, now }), &mut request_ids) {
                     return;
                 }
                 continue;
             }
             _ => continue,
         };
-        if carried_out(session.step(Context { rules: &RULES, now }, input), &mut request_ids) {
+        if carried_out(session.step(Context { config: &CONFIG, now }, input), &mut request_ids) {
             return;
         }
         session.deadline();

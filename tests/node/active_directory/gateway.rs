@@ -7,7 +7,7 @@ use lyncpin::gateway::{self, Gateway, Options};
 use lyncpin_proto::config::{LastGood, Lines, check};
 use lyncpin_proto::machine::user_list::Source;
 use lyncpin_users::active_directory::LeftOutAccounts;
-use lyncpin_users::files::{Appearance, DirectoryWatch};
+use lyncpin_users::files::{Appearance, UsersFileWatch};
 use lyncpin_users::view::UserSourceView;
 
 use super::administrator::Administrator;
@@ -24,13 +24,13 @@ pub async fn start(folder: &Path, active_directory: &str) -> Gateway {
          [[user]]\nsip = \"sip:alice@contoso.test\"\nline = \"tel:5101\"\ndevice = \"5101\"\n{active_directory}"
     );
     let config = check(&text).unwrap();
-    let (directory, _) = DirectoryWatch::begin(&config, &Lines::default(), LastGood::of(&config)).unwrap();
+    let (directory, _) = UsersFileWatch::begin(&config, &Lines::default(), LastGood::of(&config)).unwrap();
     Gateway::start(config, Arc::new(directory), Options::default()).await.unwrap()
 }
 
 /// The entry that a sign-in of this user finds.
 fn entry(gateway: &Gateway, number: usize) -> Option<Appearance> {
-    let directory = gateway.node().rules.load().directory.clone();
+    let directory = gateway.node().session_config.load().user_index.clone();
     directory.appearance(&format!("sip:user{number}@contoso.test"), None).ok()
 }
 

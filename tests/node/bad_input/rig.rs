@@ -112,7 +112,7 @@ impl Rig {
         let mut config = prepared.config;
         config.cti.iter_mut().for_each(|link| link.address.port = 0);
         let pbx = embedded::start(&mut config).await.unwrap().expect("the configuration asks for it");
-        let gateway = Gateway::start(config, prepared.directory, options).await.unwrap();
+        let gateway = Gateway::start(config, prepared.users_file, options).await.unwrap();
         until("the links are up", || links_are_up(&gateway)).await;
         let front_end = FrontEnd::new(FrontEndOptions::direct());
         let (alice, bob) = (front_end.user(account(0)), front_end.user(account(1)));

@@ -65,8 +65,8 @@ pub fn well() -> Value {
     };
     let function = |name: &str, works: &str, is_needed: bool, trouble: Value| json!({ "name": name, "works": works, "is_needed": is_needed, "trouble": trouble });
     let source = |name: &str, problem: Option<&str>| json!({ "source": name, "users": 1, "read_at_ms": 1_700_000_000_000_u64, "remedy": problem, "problem": problem });
-    let mut directory = source("active_directory", None);
-    directory["left_out"] = json!([{
+    let mut user_index = source("active_directory", None);
+    user_index["left_out"] = json!([{
         "why": "there is no Line URI", "remedy": "enter it", "accounts": 7,
         "named": (1..=7).map(|user| format!("sip:left{user}@contoso.com")).collect::<Vec<_>>(),
     }]);
@@ -74,7 +74,7 @@ pub fn well() -> Value {
         "sources": [
             source("entered", None),
             source("file", Some("users.csv, line 7")),
-            directory,
+            user_index,
         ],
         "cluster": {
             "name": "contoso", "epoch": 0, "feature_level": 1, "leader": 1,

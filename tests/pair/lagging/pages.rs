@@ -67,7 +67,7 @@ async fn a_new_token_for_monitoring_is_accepted() {
         name: "nagios".into(),
         scope: TokenScope::Read,
         created_ms: 1,
-        holder: None,
+        owner: None,
     };
     let add = |_: Option<&Tokens>| Ok::<_, !>(Edit::Put(Tokens { all: vec![token.clone()] }));
     store.miss(async || other_node.edit(READ_TOKENS_KEY, add).await.unwrap()).await;
@@ -80,7 +80,7 @@ async fn only_an_unknown_token_makes_the_node_catch_up() {
     node.add_phone_account("grace", Role::Operator).await;
     for page in PAGES {
         let token = sign_in(&node, page).await.unwrap();
-        // The first request after a sign-in waits for the register of people.
+        // The first request after a sign-in waits for the person registry.
         assert_eq!(status_for(&node, page, &token).await, 200);
         for (token, status, is_behind) in
             [(token.as_str(), 200, true), ("", 401, true), (&format!("{token}x"), 401, false)]

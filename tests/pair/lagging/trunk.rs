@@ -7,7 +7,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
-use lyncpin_admin::feature::rules::rules;
+use lyncpin_admin::feature::rules::session_config;
 use lyncpin_lab::trunk::{Answering, PeerOptions, TrunkPeer};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::node::links::Links;
@@ -75,11 +75,11 @@ impl Site {
             self.phones.address()
         ));
         let config = config.unwrap();
-        let rules = Arc::new(rules(&config, Arc::default(), Default::default(), 0));
+        let session_config = Arc::new(session_config(&config, Arc::default(), Default::default(), 0));
         let records = Records::join(self.store.clone(), "node1").await.unwrap();
         let links = Links::new([(String::new(), None)]).unwrap();
         let no_front_ends = Arc::new(|_| -> BoxFuture<'static, _> { Box::pin(pending()) });
-        let node = Arc::new(Node::new(rules, Clock::start(), records, links, no_front_ends));
+        let node = Arc::new(Node::new(session_config, Clock::start(), records, links, no_front_ends));
         let options = Options {
             config: config.trunk,
             tcp: self.node.to_string(),

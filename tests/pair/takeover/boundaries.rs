@@ -13,7 +13,7 @@ use lyncpin_node::client::{RccUser, Violation, is_for_now};
 use lyncpin_proto::sip::Message;
 use tokio::time::Instant;
 
-use super::stages::{ACTS, Act, ClientOutcome, Fault, Moment, Stage, asks, names};
+use super::stages::{ACTS, Act, ClientOutcome, Fault, CrashPoint, Stage, asks, names};
 use crate::support::lines::{Cue, Line, exchange};
 use crate::support::pair::{self, Beside, Pair, account, answers, device, until};
 use crate::support::retry::{insist, sign_in};
@@ -60,7 +60,7 @@ async fn round(
     pair: &Pair,
     lines: &mut Vec<Rc<Line>>,
     target: &Rc<Cell<u32>>,
-    (fault, moment): (Fault, Moment),
+    (fault, point): (Fault, CrashPoint),
     victim: u32,
 ) {
     let survivor = 3 - victim;
@@ -82,7 +82,7 @@ async fn round(
         [1, 2].iter().filter(|id| **id != hit).map(|id| pair.count_logged(*id, NO_QUORUM)).sum::<usize>()
     };
     let alarmed = alarms(pair);
-    if moment == Moment::Asked {
+    if point == CrashPoint::Asked {
         // Longer than a node without a quorum may act.
         pair.delay(LATE.as_millis() as u64).await;
     }
@@ -90,27 +90,27 @@ async fn round(
     let asked = Instant::now();
     let mut acting = Vec::new();
     for stage in &mut stages {
-        stage.set(moment);
+        stage.set(point);
         stage.seen = stage.line.seen_count();
         acting.push(tokio::task::spawn_local(stage.act()));
     }
-    if moment != Moment::Sent {
+    if point != CrashPoint::Sent {
         assert!(pair.pbx_request(ring.clone()).await.is_ok());
     }
     let are_there = async || {
         let history = pair.history(began).await;
         accept_if(
-            stages.iter().filter(|stage| !stage.is_at(moment, &history)).map(|stage| stage.act).collect(),
+            stages.iter().filter(|stage| !stage.is_at(point, &history)).map(|stage| stage.act).collect(),
             Vec::is_empty,
         )
     };
     // Reading the history keeps the users waiting, who run on the same thread.
-    WAIT.every_ms(25).at_most_s(120).until_async(format!("all are at {moment:?}"), are_there).await;
-    if moment == Moment::Delivered {
+    WAIT.every_ms(25).at_most_s(120).until_async(format!("all are at {point:?}"), are_there).await;
+    if point == CrashPoint::Delivered {
         until("all have their events", || acting.iter().all(tokio::task::JoinHandle::is_finished)).await;
         stages[ACTS.len() - 1].rings().await;
     }
-    let welcomed = (moment == Moment::Answered).then(|| stages[0].line.to_user.held());
+    let welcomed = (point == CrashPoint::Answered).then(|| stages[0].line.to_user.held());
     // On a busy machine such a fault may also happen by itself. Then more than one response is correct.
     let mut is_quiet = alarms(pair) == alarmed;
     let fenced = pair.count_logged(survivor, "a node was fenced");
@@ -139,7 +139,7 @@ async fn round(
             }))
             .await;
             until("it is fenced", || pair.count_logged(survivor, "a node was fenced") > fenced).await;
-            if moment == Moment::Asked {
+            if point == CrashPoint::Asked {
                 // The PBX responds to the node that cannot commit the outcome.
                 tokio::time::sleep_until(asked + 2 * LATE).await;
                 for (stage, acting) in stages.iter().zip(&acting) {
@@ -150,7 +150,7 @@ async fn round(
         }
     }
     target.set(survivor);
-    if moment == Moment::Sent && fault == Fault::CutOff {
+    if point == CrashPoint::Sent && fault == Fault::CutOff {
         until("all are refused", || acting.iter().all(tokio::task::JoinHandle::is_finished)).await;
     }
     lines.iter().for_each(|line| {
@@ -158,7 +158,7 @@ async fn round(
         line.leave();
     });
     pair.delay(0).await;
-    if moment == Moment::Sent {
+    if point == CrashPoint::Sent {
         assert!(pair.pbx_request(ring).await.is_ok());
     }
     let outcome: Vec<ClientOutcome> =
@@ -166,12 +166,12 @@ async fn round(
     is_quiet &= pair.count_logged(survivor, NO_QUORUM) == alarmed;
     is_answered_again(&stages, pair.sip[&survivor]).await;
     for (stage, outcome) in stages.iter().zip(&outcome) {
-        let is_refused = fault == Fault::CutOff && moment == Moment::Sent && stage.act != Act::Incoming;
-        let description = format!("{fault:?} at {moment:?}: {:?} of {}", stage.act, stage.user().name());
+        let is_refused = fault == Fault::CutOff && point == CrashPoint::Sent && stage.act != Act::Incoming;
+        let description = format!("{fault:?} at {point:?}: {:?} of {}", stage.act, stage.user().name());
         match outcome {
             ClientOutcome::Refused(why) if is_refused => assert!(why.contains("503"), "{description}: {why}"),
             // A snapshot of one line does not show whether calls were joined.
-            ClientOutcome::Unknown(_) if moment == Moment::Asked && stage.act == Act::Conference => {}
+            ClientOutcome::Unknown(_) if point == CrashPoint::Asked && stage.act == Act::Conference => {}
             ClientOutcome::Refused(why) if !is_quiet => {
                 assert!(why.contains("503") || why.contains("500"), "{description}: {why}")
             }
@@ -203,7 +203,7 @@ async fn round(
     all_is_well(pair, lines).await;
     let history = pair.history(began).await;
     for (stage, outcome) in stages.iter().zip(&outcome) {
-        let description = format!("{fault:?} at {moment:?}: {:?} of {}", stage.act, stage.user().name());
+        let description = format!("{fault:?} at {point:?}: {:?} of {}", stage.act, stage.user().name());
         let owners = senders(&history, &device(stage.n));
         let different: BTreeSet<&SocketAddr> = owners.iter().collect();
         assert_eq!(different.len(), owners.len(), "{description}: two owners acted in turn: {owners:?}");
@@ -241,13 +241,13 @@ async fn all_is_well(pair: &Pair, lines: &[Rc<Line>]) {
 
 fn at_every_boundary(fault: Fault) {
     pair::run(async move {
-        let moments = [Moment::Sent, Moment::Asked, Moment::Answered, Moment::Delivered];
+        let points = [CrashPoint::Sent, CrashPoint::Asked, CrashPoint::Answered, CrashPoint::Delivered];
         let beside = Beside { has_no_standby: true, ..Beside::default() };
-        let pair = Pair::start_beside("wan", moments.len() * ACTS.len(), fault == Fault::CutOff, None, beside).await;
+        let pair = Pair::start_beside("wan", points.len() * ACTS.len(), fault == Fault::CutOff, None, beside).await;
         let target = Rc::new(Cell::new(1));
         let mut lines = Vec::new();
-        for (moment, victim) in moments.into_iter().zip([1, 2, 1, 2]) {
-            round(&pair, &mut lines, &target, (fault, moment), victim).await;
+        for (point, victim) in points.into_iter().zip([1, 2, 1, 2]) {
+            round(&pair, &mut lines, &target, (fault, point), victim).await;
         }
         pair.nothing_was_dialled_twice().await;
         pair.stop();

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use actix::{Actor, Context, Handler};
 use futures_util::future::BoxFuture;
-use lyncpin_admin::feature::rules::rules;
+use lyncpin_admin::feature::rules::session_config;
 use lyncpin_node::actor::failover::switchover::Switchover;
 use lyncpin_node::actor::messages::{SessionNotice, StopForSwitchover, StopOutcome};
 use lyncpin_node::actor::node::Node;
@@ -92,9 +92,9 @@ fn a_switchover_reads_the_owners_before_it_reports() {
         let store = Arc::new(MemoryStore::new());
         let records = Records::join(store.clone(), "node1").await.unwrap();
         let successor = Records::join(store, "node2").await.unwrap();
-        let rules = Arc::new(rules(&Config::default(), Arc::default(), Default::default(), 5060));
+        let config = Arc::new(session_config(&Config::default(), Arc::default(), Default::default(), 5060));
         let links = Links::new([("cm1".to_owned(), None)]).unwrap();
-        let alone = Node::new(rules, Clock::start(), records, links, Arc::new(|_| Box::pin(pending())));
+        let alone = Node::new(config, Clock::start(), records, links, Arc::new(|_| Box::pin(pending())));
         let node = Arc::new(Node { peers: Some(Arc::new(Late)), ..alone });
         let mut offers = Vec::new();
         for id in ["1", "2", "3"].map(SessionId::new) {

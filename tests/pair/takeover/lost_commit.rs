@@ -4,7 +4,7 @@ use std::future::pending;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use lyncpin_admin::feature::rules::rules;
+use lyncpin_admin::feature::rules::session_config;
 use lyncpin_node::actor::flow::connection;
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::node::links::Links;
@@ -16,7 +16,7 @@ use lyncpin_node::store::{
 };
 use lyncpin_node::supervision::dynamic::Executor;
 use lyncpin_proto::config::Config;
-use lyncpin_proto::machine::directory::{Appearance, Directory};
+use lyncpin_proto::machine::directory::{Appearance, UserIndex};
 
 use crate::support::pair::{account, run, until};
 
@@ -66,10 +66,10 @@ fn a_session_repeats_a_commit_that_was_lost_with_the_leader() {
         let store = Arc::new(ChangingLeader::default());
         let records = Records::join(store.clone(), "node1").await.unwrap();
         let account = account(0);
-        let users = Directory::new([Appearance::new(account.user.as_str(), account.line.as_str(), "5101")]).unwrap();
-        let rules = Arc::new(rules(&Config::default(), Arc::new(users), Default::default(), 5060));
+        let users = UserIndex::new([Appearance::new(account.user.as_str(), account.line.as_str(), "5101")]).unwrap();
+        let config = Arc::new(session_config(&Config::default(), Arc::new(users), Default::default(), 5060));
         let links = Links::new([("cm1".to_owned(), None)]).unwrap();
-        let node = Arc::new(Node::new(rules, Clock::start(), records, links, Arc::new(|_| Box::pin(pending()))));
+        let node = Arc::new(Node::new(config, Clock::start(), records, links, Arc::new(|_| Box::pin(pending()))));
         supervisor::install(&node, vec![Executor::Local]);
 
         let address = ([127, 0, 0, 1], 5060).into();

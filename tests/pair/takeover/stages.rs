@@ -70,7 +70,7 @@ impl Act {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Moment {
+pub enum CrashPoint {
     /// The request is on its way to the node.
     Sent,
     /// The PBX has carried it out, and its response is on the way.
@@ -176,16 +176,16 @@ impl Stage {
     }
 
     /// Closes the gate at which the exchange must wait for the fault.
-    pub fn set(&self, moment: Moment) {
+    pub fn set(&self, point: CrashPoint) {
         let line = &self.line;
-        match (self.act, moment) {
-            (Act::Welcome, Moment::Sent) => line.cue(Cue::Welcomed),
-            (Act::Welcome, Moment::Answered) => line.cue(Cue::Acknowledged),
-            (Act::Incoming, Moment::Asked) => line.to_user.shut(),
-            (Act::Incoming, Moment::Answered) => line.to_node.shut(),
-            (Act::Incoming, _) | (_, Moment::Asked | Moment::Delivered) => {}
-            (_, Moment::Sent) => line.to_node.shut(),
-            (_, Moment::Answered) => line.to_user.shut(),
+        match (self.act, point) {
+            (Act::Welcome, CrashPoint::Sent) => line.cue(Cue::Welcomed),
+            (Act::Welcome, CrashPoint::Answered) => line.cue(Cue::Acknowledged),
+            (Act::Incoming, CrashPoint::Asked) => line.to_user.shut(),
+            (Act::Incoming, CrashPoint::Answered) => line.to_node.shut(),
+            (Act::Incoming, _) | (_, CrashPoint::Asked | CrashPoint::Delivered) => {}
+            (_, CrashPoint::Sent) => line.to_node.shut(),
+            (_, CrashPoint::Answered) => line.to_user.shut(),
         }
     }
 
@@ -223,16 +223,16 @@ impl Stage {
     }
 
     /// Whether the exchange has reached the boundary. For `Delivered` the test waits for its end instead.
-    pub fn is_at(&self, moment: Moment, history: &[Entry]) -> bool {
+    pub fn is_at(&self, point: CrashPoint, history: &[Entry]) -> bool {
         let (to_node, to_user) = (self.line.to_node.held(), self.line.to_user.held());
-        match (self.act, moment) {
-            (Act::Incoming, Moment::Asked) => to_user.contains("INFO sip"),
-            (Act::Incoming, Moment::Answered) => to_node.contains("SIP/2.0 200"),
-            (Act::Incoming, _) | (_, Moment::Delivered) => true,
-            (_, Moment::Sent) => !to_node.is_empty(),
-            (Act::Welcome, Moment::Answered) => to_user.matches("SIP/2.0 200").count() == 2,
-            (_, Moment::Answered) => to_user.contains("SIP/2.0 200"),
-            (act, Moment::Asked) => {
+        match (self.act, point) {
+            (Act::Incoming, CrashPoint::Asked) => to_user.contains("INFO sip"),
+            (Act::Incoming, CrashPoint::Answered) => to_node.contains("SIP/2.0 200"),
+            (Act::Incoming, _) | (_, CrashPoint::Delivered) => true,
+            (_, CrashPoint::Sent) => !to_node.is_empty(),
+            (Act::Welcome, CrashPoint::Answered) => to_user.matches("SIP/2.0 200").count() == 2,
+            (_, CrashPoint::Answered) => to_user.contains("SIP/2.0 200"),
+            (act, CrashPoint::Asked) => {
                 act.service().is_none_or(|service| !asks(history, service, &device(self.n)).is_empty())
             }
         }

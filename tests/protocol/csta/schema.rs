@@ -12,7 +12,7 @@ use lyncpin_proto::config::{Cti, Secret};
 use lyncpin_proto::csta::{
     ConnectionId, DeviceRef, ED3, Event, EventBody, Outcome, Payload, RedirectionRef, Service, encode,
 };
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::link::{LinkRequest, InvokeId};
 use proptest::prelude::*;
 use quick_xml::Reader;
@@ -262,7 +262,7 @@ fn the_links_own_requests_have_the_schemas_types() {
         let address = address.parse().expect("an address");
         let link = Cti { address, switch_name: Some("CM1".into()), ..Cti::default() };
         let mut driver = driver(&link, &Secret::new("secret"));
-        let now = Moment(0);
+        let now = Timestamp(0);
         driver.connected();
         let (schema, mut written) = (Schema::new(), Vec::new());
         let service = Service::SnapshotDevice { device: "5101".into() };

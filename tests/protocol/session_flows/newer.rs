@@ -7,7 +7,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use lyncpin_node::store::{Claims, MemoryStore, RecordBody, Records};
 use lyncpin_proto::csta::Outcome;
-use lyncpin_proto::id::{Moment, SessionId};
+use lyncpin_proto::id::{Timestamp, SessionId};
 use lyncpin_proto::machine::effect::Effect;
 use lyncpin_proto::machine::input::{FlowId, Input};
 use lyncpin_proto::machine::session::{Context, Session, Waiting};
@@ -18,7 +18,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::notation::ID;
-use super::rig::rules;
+use super::rig::session_config;
 
 const LISTS: [&str; 4] = ["monitors", "asked", "waiting", "answered"];
 
@@ -74,8 +74,8 @@ fn colours(record: &Value, list: &str) -> Vec<Value> {
 
 #[tokio::test]
 async fn newer_fields_of_a_list_element_stay_with_that_element() {
-    let rules = rules();
-    let cx = Context { rules: &rules, now: Moment(1_000_000) };
+    let config = session_config();
+    let cx = Context { config: &config, now: Timestamp(1_000_000) };
     let session = busy(cx);
     let mut record = serde_json::to_value(&session).unwrap();
     for list in LISTS {

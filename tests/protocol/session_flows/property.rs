@@ -8,11 +8,11 @@ use lyncpin_proto::csta::{
     CallInSnapshot, ConnectionId, ConnectionListItem, DeviceRef, Event, EventBody, Failure, LocalState, Outcome,
     PartyInSnapshot, Service,
 };
-use lyncpin_proto::id::{Moment, SessionId};
+use lyncpin_proto::id::{Timestamp, SessionId};
 use lyncpin_proto::machine::effect::Effect;
 use lyncpin_proto::machine::input::{FlowId, Input};
 use lyncpin_proto::machine::outbox::Lane;
-use lyncpin_proto::machine::rules::Rules;
+use lyncpin_proto::machine::rules::SessionConfig;
 use lyncpin_proto::machine::session::{Context, OpenQueries, Session, UNRECORDED_MAX};
 use lyncpin_proto::machine::sign_in::{SignIn, sign_in};
 use lyncpin_proto::machine::transaction::OpenRequest;
@@ -20,7 +20,7 @@ use lyncpin_proto::sip::Message;
 use proptest::prelude::*;
 
 use super::notation::{ID, expand};
-use super::rig::rules;
+use super::rig::session_config;
 
 /// One random input: its kind, and three numbers that choose the details.
 type Act = (u8, u8, u8, u8);
@@ -45,8 +45,8 @@ fn pick<T: Clone>(from: &[T], by: u8) -> T {
 }
 
 struct World {
-    rules: Rules,
-    now: Moment,
+    session_config: SessionConfig,
+    now: Timestamp,
     session: Session,
     /// The session as JSON, after the last input.
     state: String,
@@ -68,7 +68,7 @@ struct World {
     generation: u32,
     made: u32,
     /// INFOs by branch: time of the first copy, number of copies, number of responses.
-    infos: BTreeMap<String, (Moment, u32, u32)>,
+    infos: BTreeMap<String, (Timestamp, u32, u32)>,
     /// INFOs that caused a change at the PBX.
     commands: BTreeSet<String>,
     open_queries: OpenQueries,
@@ -78,21 +78,21 @@ struct World {
 
 impl World {
     fn new() -> Self {
-        let mut rules = rules();
-        rules.keepalive_s = 60;
-        let now = Moment(1_000_000);
+        let mut config = session_config();
+        config.keepalive_s = 60;
+        let now = Timestamp(1_000_000);
         let mut invite = blank("INVITE", 1, 1, "");
         invite.headers.push("Contact", "<sip:alice@contoso.com;opaque=user:epid:Q;gruu>");
         invite.body = expand("RequestSystemStatus").into();
         let open = OpenRequest::of(FlowId(1), &invite).expect("good");
-        let cx = Context { rules: &rules, now };
+        let cx = Context { config: &config, now };
         let session =
             match sign_in(cx, SessionId::new(ID), FlowId(1), &invite, &open, |_| None, |_| Some("cm1".to_owned())) {
                 SignIn::Welcome { session, .. } => *session,
                 SignIn::Refused { .. } => panic!("alice may sign in"),
             };
         Self {
-            rules,
+            session_config: config,
             now,
             state: String::new(),
             record: serde_json::to_string(&session).expect("JSON"),
@@ -398,7 +398,7 @@ impl World {
         self.starts += 1;
         self.doubt();
         self.session.begin_as_recorded();
-        let effects = self.session.resume(Context { rules: &self.rules, now: self.now });
+        let effects = self.session.resume(Context { config: &self.session_config, now: self.now });
         self.state = serde_json::to_string(&self.session).expect("JSON");
         self.check(effects, true, true, None);
         for (flow, message) in self.open_queries.take() {
@@ -438,7 +438,7 @@ impl World {
             Input::Request { flow, message } => Some((*flow, message.clone())),
             _ => None,
         };
-        let effects = self.session.step(Context { rules: &self.rules, now: self.now }, input);
+        let effects = self.session.step(Context { config: &self.session_config, now: self.now }, input);
         self.open_queries.update(&self.session, request);
         let is_series = was_series || !self.session.outbox.is_answering;
         let blocked = blocked.filter(|_| !is_series);
@@ -504,7 +504,7 @@ impl World {
     fn always(&mut self) {
         let s = &self.session;
         for (branch, (came, times, answers)) in &self.infos {
-            let is_due = self.now > came.after_ms(self.rules.info_timeout_ms);
+            let is_due = self.now > came.after_ms(self.session_config.info_timeout_ms);
             assert!(*answers <= *times, "{branch}: {answers} answers to {times} requests");
             assert!(*answers >= 1 || !is_due, "{branch} unanswered");
         }

@@ -10,11 +10,11 @@ use lyncpin_proto::csta::{
     CallInSnapshot, ConnectionId, DeviceRef, Event, EventBody, Features, LocalState, Outcome, PartyInSnapshot, Payload,
     decode, encode,
 };
-use lyncpin_proto::id::{Moment, SessionId};
-use lyncpin_proto::machine::directory::{Appearance, Directory};
+use lyncpin_proto::id::{Timestamp, SessionId};
+use lyncpin_proto::machine::directory::{Appearance, UserIndex};
 use lyncpin_proto::machine::effect::{Effect, Note};
 use lyncpin_proto::machine::input::{FlowId, Input, Retire};
-use lyncpin_proto::machine::rules::Rules;
+use lyncpin_proto::machine::rules::SessionConfig;
 use lyncpin_proto::machine::session::{Batch, Context, OpenQueries, Session};
 use lyncpin_proto::machine::sign_in::{SignIn, sign_in};
 use lyncpin_proto::machine::transaction::OpenRequest;
@@ -41,10 +41,10 @@ const SHOWN_HEADERS: [&str; 15] = [
     "To",
 ];
 
-pub fn rules() -> Rules {
+pub fn session_config() -> SessionConfig {
     let mut unlicensed = Appearance::new("sip:dave@contoso.com", "tel:+14255550404", "5404");
     unlicensed.licensed = false;
-    let directory = Directory::new([
+    let user_index = UserIndex::new([
         Appearance::new("sip:alice@contoso.com", LINE, "5101"),
         Appearance::new("sip:bob@contoso.com", "tel:+14255550202", "5202"),
         Appearance::new("sip:carol@contoso.com", "tel:+14255550303", "5303"),
@@ -53,7 +53,7 @@ pub fn rules() -> Rules {
         Appearance::new("sip:erin@contoso.com", "tel:+14255550506", "5506"),
     ])
     .expect("a good directory");
-    Rules {
+    SessionConfig {
         contact: "<sip:rccgw@rccgw.contoso.com:5065;transport=tls>".into(),
         sent_by: "rccgw.contoso.com:5065".into(),
         via_transport: "TLS",
@@ -76,13 +76,13 @@ pub fn rules() -> Rules {
         phone_context: "dialstring".into(),
         features: Arc::new(Features::standard()),
         switches: Vec::new(),
-        directory: Arc::new(directory),
+        user_index: Arc::new(user_index),
     }
 }
 
 pub struct Rig {
-    rules: Rules,
-    now: Moment,
+    session_config: SessionConfig,
+    now: Timestamp,
     session: Option<Session>,
     /// The session's stored record: all that remains after a restart.
     record: Vec<u8>,
@@ -113,8 +113,8 @@ pub struct Rig {
 impl Rig {
     pub fn new() -> Self {
         Self {
-            rules: rules(),
-            now: Moment(1_000_000),
+            session_config: session_config(),
+            now: Timestamp(1_000_000),
             session: None,
             record: Vec::new(),
             open_queries: OpenQueries::default(),
@@ -269,29 +269,29 @@ impl Rig {
         let (name, value) = rest.split_once('=').expect("rule name=value");
         let number = || value.parse().expect("a number");
         match name {
-            "keepalive_s" => self.rules.keepalive_s = number(),
-            "cseq_tolerant" => self.rules.cseq_tolerant = value == "true",
-            "directory" => self.rules.directory = Arc::new(Directory::new([]).expect("an empty directory is valid")),
+            "keepalive_s" => self.session_config.keepalive_s = number(),
+            "cseq_tolerant" => self.session_config.cseq_tolerant = value == "true",
+            "directory" => self.session_config.user_index = Arc::new(UserIndex::new([]).expect("an empty directory is valid")),
             "chosen_device" => {
                 let bob = Appearance::new("sip:bob@contoso.com", "tel:+14255550202", value);
                 let alice = Appearance::new("sip:alice@contoso.com", LINE, "5101");
-                self.rules.directory = Arc::new(Directory::new([alice, bob]).expect("a good directory"));
+                self.session_config.user_index = Arc::new(UserIndex::new([alice, bob]).expect("a good directory"));
             }
             "partition" => {
                 let mut alice = Appearance::new("sip:alice@contoso.com", LINE, "5101");
                 alice.partition = Some(value.to_owned());
-                self.rules.directory = Arc::new(Directory::new([alice]).expect("a good directory"));
-                self.rules.partitioned_systems = [None].into();
+                self.session_config.user_index = Arc::new(UserIndex::new([alice]).expect("a good directory"));
+                self.session_config.partitioned_systems = [None].into();
             }
             switch => {
-                let mut switches = self.rules.switches("");
+                let mut switches = self.session_config.switches("");
                 match switch {
                     "extra_clear_after_transfer" => switches.extra_clear_after_transfer = value == "true",
                     "service_initiated" => switches.service_initiated = value == "true",
                     "catch_up_events" => switches.catch_up_events = value == "true",
                     other => panic!("unknown rule `{other}`"),
                 }
-                self.rules.switches = vec![(String::new(), switches)];
+                self.session_config.switches = vec![(String::new(), switches)];
             }
         }
     }
@@ -360,7 +360,7 @@ impl Rig {
         }
         let invite = Message::parse(&invite.to_bytes()).expect("the rig writes good SIP");
         let open = OpenRequest::of(flow, &invite).expect("a good INVITE");
-        let cx = Context { rules: &self.rules, now: self.now };
+        let cx = Context { config: &self.session_config, now: self.now };
         match sign_in(cx, SessionId::new(ID), flow, &invite, &open, |_| None, |_| Some("cm1".to_owned())) {
             SignIn::Welcome { session, effects } => {
                 self.record = serde_json::to_vec(&session).expect("a record is JSON");
@@ -449,7 +449,7 @@ impl Rig {
     fn step(&mut self, input: Input) {
         let Some(session) = &mut self.session else { return };
         if let Some((batch, commit_ms)) = &mut self.batching {
-            batch.step(session, Context { rules: &self.rules, now: self.now }, input, *commit_ms);
+            batch.step(session, Context { config: &self.session_config, now: self.now }, input, *commit_ms);
             assert_eq!(session.check_invariants(&batch.effects), Ok(()), "after\n{}", self.transcript);
             if batch.is_closed() {
                 self.commit();
@@ -462,7 +462,7 @@ impl Rig {
             Input::Request { flow, message } => Some((*flow, message.clone())),
             _ => None,
         };
-        let effects = session.step(Context { rules: &self.rules, now: self.now }, input);
+        let effects = session.step(Context { config: &self.session_config, now: self.now }, input);
         assert_eq!(session.check_invariants(&effects), Ok(()), "after\n{}", self.transcript);
         self.open_queries.update(session, request);
         let record = serde_json::to_value(&*session).expect("a record is JSON");
@@ -492,7 +492,7 @@ impl Rig {
         while let Some(deadline) = self.session.as_ref().map(Session::deadline).filter(|deadline| *deadline <= end) {
             self.now = self.now.max(deadline);
             if self.is_link_ahead {
-                let cx = Context { rules: &self.rules, now: self.now };
+                let cx = Context { config: &self.session_config, now: self.now };
                 self.session.as_mut().expect("signed in").awaits_its_turn(cx);
                 if self.session.as_ref().is_some_and(|session| session.deadline() > self.now) {
                     continue;
@@ -510,7 +510,7 @@ impl Rig {
         self.batching = None;
         self.open_queries = OpenQueries::default();
         session.begin_as_recorded();
-        let effects = session.resume(Context { rules: &self.rules, now: self.now });
+        let effects = session.resume(Context { config: &self.session_config, now: self.now });
         assert_eq!(session.check_invariants(&effects), Ok(()), "after\n{}", self.transcript);
         self.session = Some(session);
         self.add_effects(effects);

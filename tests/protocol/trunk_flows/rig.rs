@@ -8,11 +8,11 @@ use bytes::Bytes;
 use lyncpin_proto::config;
 use lyncpin_proto::config::site::KeyRing;
 use lyncpin_proto::csta::Features;
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::dial_plan::{DialPlan, Rule};
-use lyncpin_proto::machine::directory::{Appearance, Directory};
+use lyncpin_proto::machine::directory::{Appearance, UserIndex};
 use lyncpin_proto::machine::input::FlowId;
-use lyncpin_proto::machine::rules::Rules;
+use lyncpin_proto::machine::rules::SessionConfig;
 use lyncpin_proto::sip::Message;
 use lyncpin_trunk::machine::{
     AnsweredInLync, Begun, Call, Context, Effect, Input, Key, Peers, Settings, begins_call, key_of, key_replaced, stray,
@@ -80,12 +80,12 @@ pub fn settings(more: &str) -> Settings {
     let text = CONFIG.replacen("[trunk]\n", &format!("[trunk]\n{more}\n"), 1);
     let config = config::examine(&text).config;
     let sip = &config.sip;
-    let directory = Directory::new([
+    let user_index = UserIndex::new([
         Appearance::new("sip:alice@contoso.com", "tel:+14255550101;ext=5101", "5101"),
         Appearance::new("sip:bob@contoso.com", "tel:+14255550202;ext=5202", "5202"),
     ])
     .expect("a good directory");
-    let rules = Rules {
+    let session_config = SessionConfig {
         contact: String::new(),
         sent_by: String::new(),
         via_transport: "TCP",
@@ -108,9 +108,9 @@ pub fn settings(more: &str) -> Settings {
         phone_context: "dialstring".into(),
         features: Arc::new(Features::standard()),
         switches: Vec::new(),
-        directory: Arc::new(directory),
+        user_index: Arc::new(user_index),
     };
-    Settings { trunk: config.trunk, rules: Arc::new(rules), tcp: "gw.contoso.com:5066".into(), tls: String::new() }
+    Settings { trunk: config.trunk, session_config: Arc::new(session_config), tcp: "gw.contoso.com:5066".into(), tls: String::new() }
 }
 
 /// A message on its way, to the gateway or from it.
@@ -119,12 +119,12 @@ pub struct Packet {
     pub peer: String,
     pub text: String,
     pub is_request: bool,
-    pub sent_at: Moment,
+    pub sent_at: Timestamp,
 }
 
 pub struct Rig {
     pub settings: Settings,
-    pub now: Moment,
+    pub now: Timestamp,
     pub peers: Peers,
     pub calls: BTreeMap<String, Call>,
     pub phones: Vec<Phone>,
@@ -150,7 +150,7 @@ impl Rig {
     pub fn new(more: &str) -> Self {
         Self {
             settings: settings(more),
-            now: Moment(1_000_000),
+            now: Timestamp(1_000_000),
             peers: Peers::default(),
             calls: BTreeMap::new(),
             phones: vec![
@@ -176,8 +176,8 @@ impl Rig {
 
     pub fn set_dial_plan(&mut self, keys: &str) {
         let plan = config::examine(&format!("[dial_plan]\n{keys}")).config.dial_plan;
-        let rules = plan.rule.iter().zip(1..).map(|(rule, place)| Rule::new(place, rule).expect("a pattern")).collect();
-        Arc::make_mut(&mut self.settings.rules).dial_plan = Arc::new(DialPlan::new(plan, rules, Vec::new()));
+        let config = plan.rule.iter().zip(1..).map(|(rule, place)| Rule::new(place, rule).expect("a pattern")).collect();
+        Arc::make_mut(&mut self.settings.session_config).dial_plan = Arc::new(DialPlan::new(plan, config, Vec::new()));
     }
 
     pub fn use_tls(&mut self, peer: &str) {
@@ -339,7 +339,7 @@ impl Rig {
     }
 
     /// The next time at which a call has something to do.
-    pub fn deadline(&self) -> Option<Moment> {
+    pub fn deadline(&self) -> Option<Timestamp> {
         self.calls.values().filter_map(Call::deadline).min()
     }
 

@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::dial_plan::Origin;
 
 use super::{BridgeKind, Channels};
@@ -34,9 +34,9 @@ pub struct Change {
 
 impl Channels {
     /// `None`: this kind of event changes no channel.
-    pub fn apply(&mut self, event: &str, block: &Block, now: Moment) -> Option<Change> {
+    pub fn apply(&mut self, event: &str, block: &Block, now: Timestamp) -> Option<Change> {
         let id = block.get("Uniqueid");
-        let apply: fn(&mut Self, &str, &Block, Moment) = match event {
+        let apply: fn(&mut Self, &str, &Block, Timestamp) = match event {
             "Newchannel" => |channels, _, block, _| channels.begin(block),
             "Hangup" => return Some(self.end(id, block.get("Cause").parse().unwrap_or(0))),
             "Newstate" | "NewCallerid" | "NewConnectedLine" => Self::describe,
@@ -128,7 +128,7 @@ impl Channels {
     }
 
     /// Reads the fields that every event of a channel has.
-    fn describe(&mut self, id: &str, block: &Block, now: Moment) {
+    fn describe(&mut self, id: &str, block: &Block, now: Timestamp) {
         self.read_sent_presentation(id, block.get("ConnectedLineNum"), block, "ChanVariable");
         let Some(channel) = self.all.get_mut(id) else { return };
         let number = given(block.get("CallerIDNum"));
@@ -190,7 +190,7 @@ impl Channels {
         }
     }
 
-    fn on_dial_begin(&mut self, id: &str, block: &Block, now: Moment) {
+    fn on_dial_begin(&mut self, id: &str, block: &Block, now: Timestamp) {
         self.describe(id, block, now);
         let called_id = block.get("DestUniqueid");
         let presented = given(block.get("DestConnectedLineNum"));
@@ -233,13 +233,13 @@ impl Channels {
         }
     }
 
-    fn dial_progressed(&mut self, _: &str, block: &Block, _: Moment) {
+    fn dial_progressed(&mut self, _: &str, block: &Block, _: Timestamp) {
         if matches!(block.get("DialStatus"), "RINGING" | "PROGRESS") {
             self.rings(block.get("DestUniqueid"));
         }
     }
 
-    fn dial_ended(&mut self, id: &str, block: &Block, now: Moment) {
+    fn dial_ended(&mut self, id: &str, block: &Block, now: Timestamp) {
         let called_id = block.get("DestUniqueid");
         let status = block.get("DialStatus");
         let is_known = self.all.contains_key(id);
@@ -333,7 +333,7 @@ impl Channels {
         self.close_dials(called_id, false);
     }
 
-    fn entered(&mut self, id: &str, block: &Block, now: Moment) {
+    fn entered(&mut self, id: &str, block: &Block, now: Timestamp) {
         self.describe(id, block, now);
         self.set_bridge(id, Some((block.get("BridgeUniqueid"), BridgeKind::from_block(block))));
         let Some(channel) = self.all.get_mut(id) else { return };
@@ -344,7 +344,7 @@ impl Channels {
         self.close_dials(id, false);
     }
 
-    fn left(&mut self, id: &str, block: &Block, now: Moment) {
+    fn left(&mut self, id: &str, block: &Block, now: Timestamp) {
         let Some(channel) = self.all.get_mut(id) else { return };
         if channel.bridge.as_deref() != Some(block.get("BridgeUniqueid")) {
             return;
@@ -366,7 +366,7 @@ impl Channels {
     }
 
     /// This channel and all others in its bridge lose a neighbour now.
-    fn note_move_in_bridge(&mut self, id: &str, now: Moment) {
+    fn note_move_in_bridge(&mut self, id: &str, now: Timestamp) {
         let Some(channel) = self.get(id) else { return };
         let mut moved = vec![channel.id.clone()];
         moved.extend(self.bridged_with(channel).map(|other| other.id.clone()));
@@ -398,7 +398,7 @@ impl Channels {
         }
     }
 
-    fn transferred(&mut self, _: &str, block: &Block, _: Moment) {
+    fn transferred(&mut self, _: &str, block: &Block, _: Timestamp) {
         // With several transferred parties, a Local channel takes the call and they stay in their bridge.
         if block.get("Result") != "Success" || !block.get("ReplaceUniqueid").is_empty() {
             return;
@@ -414,7 +414,7 @@ impl Channels {
 
     /// A phone has joined a call to one that still rings. The transferred party replaces the phone in the dial plan, and
     /// no `DialBegin` shows that. The phone's channel may have ended before this event.
-    fn handed_on(&mut self, _: &str, block: &Block, _: Moment) {
+    fn handed_on(&mut self, _: &str, block: &Block, _: Timestamp) {
         let transferee = block.get("TransfereeUniqueid");
         if block.get("Result") != "Success" || self.get(transferee).is_none() {
             return;
@@ -452,16 +452,16 @@ impl Channels {
         called
     }
 
-    pub fn set_parking_space(&mut self, block: &Block, now: Moment) {
+    pub fn set_parking_space(&mut self, block: &Block, now: Timestamp) {
         if let Some(parked) = self.all.get_mut(block.get("ParkeeUniqueid")) {
             parked.parking_space = number(block.get("ParkingSpace")).map(Arc::from);
             let parked_ms = block.get("ParkingDuration").parse::<u64>().unwrap_or(0).saturating_mul(1_000);
-            parked.moved_at.get_or_insert(Moment(now.0.saturating_sub(parked_ms)));
+            parked.moved_at.get_or_insert(Timestamp(now.0.saturating_sub(parked_ms)));
         }
     }
 
     /// Reads a channel's progress from its row of `Status`.
-    pub fn follow_application(&mut self, id: &str, status: &Block, now: Moment) {
+    pub fn follow_application(&mut self, id: &str, status: &Block, now: Timestamp) {
         let (application, data) = (status.get("Application"), status.get("Data"));
         let Some(Channel { route: Some(route), stage, .. }) = self.all.get_mut(id) else { return };
         if let Some(cause) = route.announced_refusal(application, data) {
@@ -492,7 +492,7 @@ impl Channels {
     }
 
     /// Asterisk does not queue this event with those of the channel, so it can overtake any of them.
-    fn originated(&mut self, id: &str, block: &Block, _: Moment) {
+    fn originated(&mut self, id: &str, block: &Block, _: Timestamp) {
         // The extension for a stand-in is not the number.
         if block.get("Context") != CONTEXT {
             self.set_dialled(id, block.get("Exten"));

@@ -5,7 +5,7 @@
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 
 use super::{BridgeKind, Channels};
 use crate::asterisk::block::Block;
@@ -55,7 +55,7 @@ impl Channels {
         }
     }
 
-    pub fn list_channel(&mut self, block: &Block, now: Moment) {
+    pub fn list_channel(&mut self, block: &Block, now: Timestamp) {
         let id = block.get("Uniqueid");
         let Some(mut list) = self.list.take() else { return };
         if !list.ended.contains(id) && !self.all.contains_key(id) {
@@ -129,7 +129,7 @@ impl Channels {
 }
 
 impl FirstList {
-    fn read(&mut self, channel: &mut Channel, block: &Block, now: Moment) {
+    fn read(&mut self, channel: &mut Channel, block: &Block, now: Timestamp) {
         let application = block.get("Application");
         let data = block.get("Data");
         self.rows.push(channel.id.clone());
@@ -157,7 +157,7 @@ impl FirstList {
         match channel.stage {
             Stage::Up if is_from_client && channel.bridge.is_none() => {
                 let age_ms = block.get("Seconds").parse::<u64>().unwrap_or(0).saturating_mul(1_000);
-                route.began(Moment(now.0.saturating_sub(age_ms)));
+                route.began(Timestamp(now.0.saturating_sub(age_ms)));
                 route.runs(application, data, now);
             }
             Stage::Up => route.reaches(Progress::Answered),

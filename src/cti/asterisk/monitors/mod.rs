@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
 use lyncpin_proto::csta::{DeviceRef, Event, EventBody, LocalState};
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::call::CALLS_MAX;
 use lyncpin_proto::machine::dial_plan::Origin;
 use lyncpin_proto::machine::party::Party;
@@ -30,7 +30,7 @@ struct Monitor {
     reported: Legs,
     endings: Endings,
     /// Until then the events of one step are collected.
-    collects_until: Option<Moment>,
+    collects_until: Option<Timestamp>,
     endpoint: Endpoint,
     /// See [`silent_phones`](super::silent_phones).
     is_silent: bool,
@@ -49,7 +49,7 @@ pub struct Monitors {
     /// The cross-reference ids of the monitors that belong to no session.
     standby: BTreeSet<String>,
     /// When to check which device, even without an event.
-    due: BTreeSet<(Moment, Arc<str>)>,
+    due: BTreeSet<(Timestamp, Arc<str>)>,
     last_xref: u64,
     /// Asterisk stops gracefully.
     is_server_stopping: bool,
@@ -75,7 +75,7 @@ impl Monitors {
         }
     }
 
-    pub fn start(&mut self, device: &str, endpoint: Endpoint, channels: &Channels, now: Moment) -> String {
+    pub fn start(&mut self, device: &str, endpoint: Endpoint, channels: &Channels, now: Timestamp) -> String {
         self.last_xref += 1;
         let xref = self.last_xref.to_string();
         let device: Arc<str> = device.into();
@@ -131,7 +131,7 @@ impl Monitors {
         }
     }
 
-    pub fn changed(&mut self, channels: &Channels, change: &Change, now: Moment, outputs: &mut Vec<Output>) {
+    pub fn changed(&mut self, channels: &Channels, change: &Change, now: Timestamp, outputs: &mut Vec<Output>) {
         if let Some((channel, cause)) = &change.ended
             && let Some(device) = channel.device()
             && let Some(monitor) = self.all.get_mut(device)
@@ -156,11 +156,11 @@ impl Monitors {
         }
     }
 
-    pub fn deadline(&self) -> Option<Moment> {
+    pub fn deadline(&self) -> Option<Timestamp> {
         self.due.first().map(|(at, _)| *at)
     }
 
-    pub fn tick(&mut self, channels: &Channels, now: Moment, outputs: &mut Vec<Output>) {
+    pub fn tick(&mut self, channels: &Channels, now: Timestamp, outputs: &mut Vec<Output>) {
         while let Some(at) = self.deadline()
             && at <= now
         {
@@ -173,7 +173,7 @@ impl Monitors {
     }
 
     /// Sends the device's monitors the changes since the last report, unless Asterisk is in the middle of a step.
-    fn check(&mut self, device: &Arc<str>, channels: &Channels, now: Moment, outputs: &mut Vec<Output>) {
+    fn check(&mut self, device: &Arc<str>, channels: &Channels, now: Timestamp, outputs: &mut Vec<Output>) {
         let Some(monitor) = self.all.get_mut(device) else { return };
         monitor.collects_until = None;
         let mut view = calls_of(device, &monitor.endpoint, channels, now);
@@ -196,7 +196,7 @@ impl Monitors {
 }
 
 /// The calls that the monitors of a device may show.
-fn calls_of(device: &str, endpoint: &Endpoint, channels: &Channels, now: Moment) -> View {
+fn calls_of(device: &str, endpoint: &Endpoint, channels: &Channels, now: Timestamp) -> View {
     if endpoint.is_lent { View::default() } else { view(channels, device, now) }
 }
 

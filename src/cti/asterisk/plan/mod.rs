@@ -21,7 +21,7 @@ use std::collections::BTreeSet;
 
 use lyncpin_proto::config::{Cti, SideEffect};
 use lyncpin_proto::csta::{ConnectionId, Failure, LocalState, MonitorObject, Outcome, Service};
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::link::InvokeId;
 
 pub use self::features::offered;
@@ -48,7 +48,7 @@ pub struct Planner<'a> {
     /// The phone has refused a second call in this service.
     pub takes_one_call: bool,
     pub invoke_id: InvokeId,
-    pub now: Moment,
+    pub now: Timestamp,
 }
 
 /// Why there is no plan.

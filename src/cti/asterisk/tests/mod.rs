@@ -14,7 +14,7 @@ use lyncpin_proto::machine::phone_book::NamedPhone;
 use self::site::Site;
 use super::*;
 
-const NOW: Moment = Moment(1_000_000);
+const NOW: Timestamp = Timestamp(1_000_000);
 const BANNER: &str = "Asterisk Call Manager/11.0.0\r\n";
 const MODULES_CHECKED: &str = "Response: Success\nActionID: modules\nPing: Pong\n\n";
 
@@ -246,7 +246,7 @@ fn other_channel_drivers_and_voicemail_contexts_do_not_count_for_a_phone() {
 }
 
 /// Answers the queries of the survey until it ends. `caller_ids`: of the phones in the list.
-fn survey(driver: &mut AsteriskDriver, caller_ids: &[(&str, &str)], mut now: Moment) -> Vec<Output> {
+fn survey(driver: &mut AsteriskDriver, caller_ids: &[(&str, &str)], mut now: Timestamp) -> Vec<Output> {
     let mut outputs = driver.received(b"Event: Reload\r\n\r\n", now).unwrap();
     for _ in 0..20 {
         let request = written(&outputs);
@@ -354,7 +354,7 @@ fn a_survey_that_is_refused_or_not_answered_ends() {
     driver.received(BANNER.as_bytes(), NOW).unwrap();
     receive(&mut driver, "Response: Success\nActionID: listed\nPing: Pong\n\n");
     let request =
-        |driver: &mut AsteriskDriver, now: Moment| written(&driver.received(b"Event: Reload\r\n\r\n", now).unwrap());
+        |driver: &mut AsteriskDriver, now: Timestamp| written(&driver.received(b"Event: Reload\r\n\r\n", now).unwrap());
     assert_eq!(request(&mut driver, NOW), "");
     assert!(request(&mut driver, NOW.after_ms(10_000)).contains("PJSIPShowEndpoints"));
     assert_eq!(driver.tick(driver.deadline().unwrap()).unwrap(), []);

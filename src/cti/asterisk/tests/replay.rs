@@ -17,7 +17,7 @@ use std::path::Path;
 use super::site::Site;
 use super::*;
 
-const BEGAN: Moment = Moment(1_700_000_000_000);
+const BEGAN: Timestamp = Timestamp(1_700_000_000_000);
 
 fn describe(output: &Output) -> String {
     let mut text = match output {

@@ -6,7 +6,7 @@ use super::*;
 
 pub struct Site {
     pub driver: AsteriskDriver,
-    pub now: Moment,
+    pub now: Timestamp,
     /// Values of `Getvar` by the beginning of the variable. Every other one is empty.
     pub values: BTreeMap<String, String>,
     /// Every action so far.
@@ -14,7 +14,7 @@ pub struct Site {
 }
 
 impl Site {
-    pub fn new(now: Moment) -> Self {
+    pub fn new(now: Timestamp) -> Self {
         let mut site = Self { driver: driver(), now, values: BTreeMap::new(), actions: Vec::new() };
         site.driver.link.read_names = false;
         for device in 5101..=5104 {
@@ -49,7 +49,7 @@ impl Site {
         self.respond(outputs)
     }
 
-    pub fn wait_until(&mut self, until: Moment) -> Vec<Output> {
+    pub fn wait_until(&mut self, until: Timestamp) -> Vec<Output> {
         let mut all = Vec::new();
         while let Some(at) = self.driver.deadline().filter(|at| *at <= until) {
             self.now = self.now.max(at);

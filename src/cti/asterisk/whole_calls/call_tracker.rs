@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
 use lyncpin_proto::csta::LocalState;
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::call_journal::result::{CallFailure, CallResult};
 use lyncpin_proto::machine::party::unmarked;
 use lyncpin_proto::machine::whole_call::{Answer, CallChange, CallNews, End, NamedParty, Part, WholeCall};
@@ -43,7 +43,7 @@ pub(super) struct CallTracker {
     pub channels: BTreeSet<ChannelId>,
     /// Each `Linkedid` that they have had.
     pub links: Vec<Arc<str>>,
-    pub due: Option<Moment>,
+    pub due: Option<Timestamp>,
     /// Asterisk has been asked for the call's group, and has not answered yet.
     pub is_queried: bool,
     /// The extension of the dial plan at which it has last begun to dial. Empty: that is no number, as in a subroutine.
@@ -79,7 +79,7 @@ pub(super) struct CallTracker {
     origin: Option<(ChannelId, NamedParty)>,
     origin_cause: u16,
     /// The call does not end before this time, unless [`Self::show_caller`] is called.
-    awaits_caller_until: Option<Moment>,
+    awaits_caller_until: Option<Timestamp>,
     is_from_outside: bool,
     order: u64,
     last_answer: Option<Answer>,
@@ -87,7 +87,7 @@ pub(super) struct CallTracker {
     before_answer: BTreeSet<ChannelId>,
     /// The channels that have rung while no called phone was off-hook.
     rung_in_time: BTreeSet<ChannelId>,
-    last_hang_up: Moment,
+    last_hang_up: Timestamp,
     failure: Option<CallFailure>,
 }
 
@@ -105,7 +105,7 @@ struct OpenPart {
     /// The caller ID of the phone's channel, while Asterisk has not answered whether it may be shown.
     unconfirmed_number: Option<Arc<str>>,
     /// When its last channel ended, with that channel's cause (Q.850).
-    hung_up: Option<(Moment, u16)>,
+    hung_up: Option<(Timestamp, u16)>,
     /// It has stopped ringing, and its result is open.
     is_waiting: bool,
     failure: Option<CallFailure>,
@@ -115,7 +115,7 @@ struct OpenPart {
 type Legs<'a> = BTreeMap<&'a str, (&'a Channel, Option<Leg>)>;
 
 impl OpenPart {
-    fn end(&mut self, result: CallResult, now: Moment) {
+    fn end(&mut self, result: CallResult, now: Timestamp) {
         let at = self.hung_up.map_or(now, |(at, _)| at);
         let failure = if result == CallResult::Failed { self.failure } else { None };
         self.part.end = Some(End { at, result, failure });
@@ -164,7 +164,7 @@ impl OpenPart {
 }
 
 impl CallTracker {
-    pub fn new(id: &str, first: &Channel, channels: &Channels, order: u64, is_partial: bool, now: Moment) -> Self {
+    pub fn new(id: &str, first: &Channel, channels: &Channels, order: u64, is_partial: bool, now: Timestamp) -> Self {
         let is_consultation =
             channels.of_device(device_of(first)).any(|other| other.call != first.call && other.stage == Stage::Up);
         let is_caller = first.dialled.is_some();
@@ -290,7 +290,7 @@ impl CallTracker {
     }
 
     /// This channel has ended before Asterisk has answered for its presentation. False: it is no outside caller.
-    pub fn await_caller(&mut self, channel: &Channel, now: Moment) -> bool {
+    pub fn await_caller(&mut self, channel: &Channel, now: Timestamp) -> bool {
         let is_caller = self.is_from_outside && self.is_caller(&channel.id);
         if is_caller {
             self.awaits_caller_until = Some(now.after_ms(CALLER_TIMEOUT_MS));
@@ -330,11 +330,11 @@ impl CallTracker {
     }
 
     /// The last answer, if the channel or leg `id` has begun before it.
-    fn answer_after(&self, id: &str, since: Moment) -> Option<&Answer> {
+    fn answer_after(&self, id: &str, since: Timestamp) -> Option<&Answer> {
         self.last_answer.as_ref().filter(|answer| since < answer.at || self.before_answer.contains(id))
     }
 
-    pub fn hung_up(&mut self, channel: &Channel, member: &Member, cause: u16, now: Moment) {
+    pub fn hung_up(&mut self, channel: &Channel, member: &Member, cause: u16, now: Timestamp) {
         let was_called = channel.dialled.is_none() && channel.purpose().is_none() && channel.stage < Stage::Up;
         let is_after_answer = self.answer_after(&channel.id, member.since).is_none();
         if was_called && is_after_answer && !matches!(member.lending, Lending::Lent) {
@@ -367,7 +367,7 @@ impl CallTracker {
     }
 
     /// Takes over the channels and parts of another call. Returns the last report of that one.
-    pub fn absorb(&mut self, other: &mut Self, now: Moment) -> Option<CallNews> {
+    pub fn absorb(&mut self, other: &mut Self, now: Timestamp) -> Option<CallNews> {
         self.channels.append(&mut other.channels);
         self.links.append(&mut other.links);
         self.connected.append(&mut other.connected);
@@ -391,7 +391,7 @@ impl CallTracker {
     }
 
     /// Compares the parts with the channels. Returns when to do that again, even without an event.
-    pub fn update(&mut self, channels: &Channels, members: &HashMap<ChannelId, Member>, now: Moment) -> Option<Moment> {
+    pub fn update(&mut self, channels: &Channels, members: &HashMap<ChannelId, Member>, now: Timestamp) -> Option<Timestamp> {
         let (legs, mut again_at) = self.legs(channels, members, now);
         for (channel, _) in legs.values() {
             if is_connected(channel, channels) {
@@ -459,7 +459,7 @@ impl CallTracker {
     }
 
     /// When a call without channels is reported as ended.
-    fn ends_at(&self) -> Moment {
+    fn ends_at(&self) -> Timestamp {
         let wait_ms = match self.result() {
             CallResult::Unknown => UNKNOWN_END_MS,
             _ if self.call.is_partial => PARTIAL_END_MS,
@@ -474,8 +474,8 @@ impl CallTracker {
         &self,
         channels: &'a Channels,
         members: &HashMap<ChannelId, Member>,
-        now: Moment,
-    ) -> (Legs<'a>, Option<Moment>) {
+        now: Timestamp,
+    ) -> (Legs<'a>, Option<Timestamp>) {
         let mut own: Vec<&Channel> = self.channels.iter().filter_map(|id| channels.get(id)).collect();
         own.sort_by_key(|channel| precedence(channel));
         let mut legs = Legs::new();
@@ -500,7 +500,7 @@ impl CallTracker {
         leg: &Leg,
         member: Option<&Member>,
         is_answered: bool,
-        settles_at: Option<Moment>,
+        settles_at: Option<Timestamp>,
     ) -> bool {
         if leg.call.local == LocalState::Initiated {
             return false;
@@ -530,7 +530,7 @@ impl CallTracker {
         member.is_hanging_up || self.answer_after(&channel.id, member.since).is_some()
     }
 
-    fn follow_ended_legs(&mut self, legs: &Legs<'_>, channels: &Channels, now: Moment) {
+    fn follow_ended_legs(&mut self, legs: &Legs<'_>, channels: &Channels, now: Timestamp) {
         for open in &mut self.parts {
             if open.is_waiting || legs.contains_key(&*open.part.leg) {
                 continue;
@@ -551,7 +551,7 @@ impl CallTracker {
         }
     }
 
-    fn follow_leg(&mut self, channel: &Channel, leg: &Leg, member: &Member, channels: &Channels, now: Moment) {
+    fn follow_leg(&mut self, channel: &Channel, leg: &Leg, member: &Member, channels: &Channels, now: Timestamp) {
         let is_outgoing = channel.dialled.is_some() && !member.has_fetched;
         let own = self.parts_of(channel, is_outgoing, now);
         let is_rung_by_queue = leg.call.local == LocalState::Alerting
@@ -631,7 +631,7 @@ impl CallTracker {
     }
 
     /// The indexes of the parts on this channel's leg. There is at least one afterwards.
-    fn parts_of(&mut self, channel: &Channel, is_outgoing: bool, now: Moment) -> Vec<usize> {
+    fn parts_of(&mut self, channel: &Channel, is_outgoing: bool, now: Timestamp) -> Vec<usize> {
         let leg = &*channel.call;
         let mut own = Vec::new();
         for (at, open) in self.parts.iter().enumerate() {
@@ -666,7 +666,7 @@ impl CallTracker {
 
     /// A called phone that is off-hook has not answered until its caller is connected: the dial plan may first ask for
     /// a key, which a mobile's mailbox never presses.
-    fn answer(&mut self, at: usize, now: Moment) {
+    fn answer(&mut self, at: usize, now: Timestamp) {
         let open = &mut self.parts[at];
         let has_caller = !open.part.is_outgoing && self.origin.is_some() && !self.call.is_partial;
         if open.part.answered_at.is_some() || (has_caller && !self.connected.contains(&*open.part.leg)) {
@@ -778,7 +778,7 @@ impl CallTracker {
         }
     }
 
-    fn end_waiting_parts(&mut self, now: Moment) {
+    fn end_waiting_parts(&mut self, now: Timestamp) {
         let has_group = self.has_group();
         let mut parts = std::mem::take(&mut self.parts);
         for open in parts.iter_mut().filter(|open| open.is_waiting) {

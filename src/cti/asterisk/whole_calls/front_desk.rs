@@ -3,7 +3,7 @@
 
 use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::config::Cti;
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::whole_call::{CallNews, FrontDesk, Queue, QueueMember, WaitingCaller};
 
 use super::{COLLECT_MS, WholeCalls};
@@ -22,9 +22,9 @@ const QUEUES_REMEDY: &str = "correct the link's `queues`; `asterisk -rx \"queue 
 #[derive(Debug, Default)]
 pub(super) struct DeskReader {
     /// `None`: the site shows neither list.
-    due: Option<Moment>,
+    due: Option<Timestamp>,
     /// When to show a change that an event has reported.
-    show_at: Option<Moment>,
+    show_at: Option<Timestamp>,
     /// The lists that are being read.
     open: usize,
     queues: Vec<Queue>,
@@ -34,7 +34,7 @@ pub(super) struct DeskReader {
 }
 
 impl DeskReader {
-    pub fn begin(&mut self, link: &Cti, now: Moment, outputs: &mut Vec<Output>) {
+    pub fn begin(&mut self, link: &Cti, now: Timestamp, outputs: &mut Vec<Output>) {
         if link.park_number.is_some() {
             outputs.push(Output::Write(Action::new("ParkedCalls").written(FRONT_DESK)));
             self.open = 1;
@@ -42,12 +42,12 @@ impl DeskReader {
         self.due = (link.park_number.is_some() || !link.queues.is_empty()).then_some(now);
     }
 
-    pub fn deadline(&self) -> Option<Moment> {
+    pub fn deadline(&self) -> Option<Timestamp> {
         self.due.into_iter().chain(self.show_at).min()
     }
 
     /// Follows the callers who are parked, are fetched or hang up.
-    pub fn changed(&mut self, change: &Change, channels: &Channels, now: Moment) {
+    pub fn changed(&mut self, change: &Change, channels: &Channels, now: Timestamp) {
         let Some(shown) = &self.shown else { return };
         let was_parked = |id: &str| shown.parked.iter().any(|(_, caller)| caller.id == id);
         let mut changed = change.channels.iter().filter_map(|id| channels.get(id));
@@ -63,7 +63,7 @@ impl DeskReader {
         }
     }
 
-    pub fn show_soon(&mut self, now: Moment) {
+    pub fn show_soon(&mut self, now: Timestamp) {
         if self.due.is_some() {
             self.show_at.get_or_insert(now.after_ms(COLLECT_MS));
         }
@@ -87,7 +87,7 @@ impl WholeCalls {
     }
 
     /// An Asterisk that has not answered the last round gets no further one.
-    pub(super) fn read_front_desk(&mut self, link: &Cti, channels: &Channels, now: Moment, outputs: &mut Vec<Output>) {
+    pub(super) fn read_front_desk(&mut self, link: &Cti, channels: &Channels, now: Timestamp, outputs: &mut Vec<Output>) {
         if self.desk.show_at.take_if(|at| *at <= now).is_some() {
             self.show_front_desk(channels);
         }
@@ -108,7 +108,7 @@ impl WholeCalls {
     }
 
     /// Handles a response or a row of either list.
-    pub fn front_desk_listed(&mut self, block: &Block, channels: &mut Channels, now: Moment) {
+    pub fn front_desk_listed(&mut self, block: &Block, channels: &mut Channels, now: Timestamp) {
         match block.get("Event") {
             "ParkedCall" => channels.set_parking_space(block, now),
             "QueueParams" => self.desk.queues.push(Queue { name: block.get("Queue").to_owned(), ..Queue::default() }),
@@ -140,7 +140,7 @@ impl WholeCalls {
 
     /// Lists a channel whose `Status` shows that it waits in a queue. Asterisk answers in order, so a reading that is
     /// still open has the channel anyway.
-    pub(super) fn list_in_queue(&mut self, channel: &Channel, status: &Block, channels: &Channels, now: Moment) {
+    pub(super) fn list_in_queue(&mut self, channel: &Channel, status: &Block, channels: &Channels, now: Timestamp) {
         let is_waiting = status.get("Application").eq_ignore_ascii_case("Queue") && channel.bridge.is_none();
         if !is_waiting || self.desk.open > 0 {
             return;
@@ -167,12 +167,12 @@ impl WholeCalls {
         }
     }
 
-    fn queue_caller(&self, row: &Block, channels: &Channels, now: Moment) -> WaitingCaller {
+    fn queue_caller(&self, row: &Block, channels: &Channels, now: Timestamp) -> WaitingCaller {
         let waited_ms = row.get("Wait").parse::<u64>().unwrap_or(0).saturating_mul(1_000);
-        self.queued(row.get("Uniqueid"), Moment(now.0.saturating_sub(waited_ms)), channels)
+        self.queued(row.get("Uniqueid"), Timestamp(now.0.saturating_sub(waited_ms)), channels)
     }
 
-    fn queued(&self, id: &str, since: Moment, channels: &Channels) -> WaitingCaller {
+    fn queued(&self, id: &str, since: Timestamp, channels: &Channels) -> WaitingCaller {
         let caller = channels.get(id).and_then(|channel| caller_at(channel, channels));
         let party = caller.map(|caller| self.party_at(caller)).unwrap_or_default();
         // A row has whole seconds. A caller who was listed before keeps that time, so the list stays the same.

@@ -17,7 +17,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
 use lyncpin_proto::config::Cti;
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::whole_call::{CallNews, NamedParty};
 
 use self::call_tracker::CallTracker;
@@ -43,7 +43,7 @@ type CallId = Arc<str>;
 #[derive(Debug)]
 struct Member {
     call: CallId,
-    since: Moment,
+    since: Timestamp,
     lending: Lending,
     /// The presentation of the member's number when it began to call. The dial plan may still withhold it.
     presentation: Presentation,
@@ -64,10 +64,10 @@ pub struct WholeCalls {
     /// The call that each `Linkedid` leads to.
     by_link: HashMap<Arc<str>, CallId>,
     members: HashMap<ChannelId, Member>,
-    due: BTreeSet<(Moment, CallId)>,
+    due: BTreeSet<(Timestamp, CallId)>,
     calls_begun: u64,
     /// When to ask where the unattended callers are. `None`: there is no call.
-    search_at: Option<Moment>,
+    search_at: Option<Timestamp>,
     desk: DeskReader,
     news: Vec<CallNews>,
 }
@@ -78,7 +78,7 @@ impl WholeCalls {
     }
 
     /// The first list of channels is complete.
-    pub fn listed(&mut self, link: &Cti, channels: &Channels, now: Moment, outputs: &mut Vec<Output>) {
+    pub fn listed(&mut self, link: &Cti, channels: &Channels, now: Timestamp, outputs: &mut Vec<Output>) {
         self.news.push(CallNews::Listed);
         let mut listed: Vec<&Channel> = channels.all().filter(|channel| channel.is_party()).collect();
         // Both nodes must take them in the same order. An id begins with the channel's time.
@@ -90,7 +90,7 @@ impl WholeCalls {
         self.desk.begin(link, now, outputs);
     }
 
-    pub fn changed(&mut self, change: &Change, channels: &Channels, now: Moment, outputs: &mut Vec<Output>) {
+    pub fn changed(&mut self, change: &Change, channels: &Channels, now: Timestamp, outputs: &mut Vec<Output>) {
         if !self.is_listed {
             return;
         }
@@ -113,7 +113,7 @@ impl WholeCalls {
     }
 
     /// The next event ends a dial, a bridge or this channel. A call may be so short that it has not been checked yet.
-    pub fn before_loss(&mut self, id: &str, is_hanging_up: bool, channels: &Channels, now: Moment) {
+    pub fn before_loss(&mut self, id: &str, is_hanging_up: bool, channels: &Channels, now: Timestamp) {
         let Some(member) = self.members.get_mut(id) else { return };
         member.is_hanging_up = is_hanging_up;
         let call = member.call.clone();
@@ -133,7 +133,7 @@ impl WholeCalls {
     }
 
     /// A phone has joined two of its calls. If the second one still rings or waits, no bridge shows that.
-    pub fn transferred(&mut self, block: &Block, now: Moment) {
+    pub fn transferred(&mut self, block: &Block, now: Timestamp) {
         let Some(held) = self.by_link.get(block.get("OrigTransfererLinkedid")).cloned() else { return };
         let Some(second) = self.by_link.get(block.get("SecondTransfererLinkedid")).cloned() else { return };
         if held != second && block.get("Result") == "Success" {
@@ -143,7 +143,7 @@ impl WholeCalls {
     }
 
     /// Notes where an event sends a caller. If no phone rings there, nothing else shows whom the caller has missed.
-    pub fn follow_caller(&mut self, block: &Block, link: &Cti, channels: &Channels, now: Moment) -> Option<Output> {
+    pub fn follow_caller(&mut self, block: &Block, link: &Cti, channels: &Channels, now: Timestamp) -> Option<Output> {
         match block.get("Event") {
             "BlindTransfer" if block.get("Result") == "Success" => {
                 let transferee = channels.get(block.get("TransfereeUniqueid"))?;
@@ -181,7 +181,7 @@ impl WholeCalls {
         self.trackers.get_mut(&self.members.get(id)?.call).filter(|tracker| tracker.is_caller(id))
     }
 
-    fn channel_changed(&mut self, channel: &Channel, channels: &Channels, now: Moment, outputs: &mut Vec<Output>) {
+    fn channel_changed(&mut self, channel: &Channel, channels: &Channels, now: Timestamp, outputs: &mut Vec<Output>) {
         if !self.members.contains_key(&channel.id) {
             self.add(channel, channels, now, outputs);
         }
@@ -199,7 +199,7 @@ impl WholeCalls {
         self.check_at(&call, now.after_ms(COLLECT_MS));
     }
 
-    fn add(&mut self, channel: &Channel, channels: &Channels, now: Moment, outputs: &mut Vec<Output>) {
+    fn add(&mut self, channel: &Channel, channels: &Channels, now: Timestamp, outputs: &mut Vec<Output>) {
         let replaced = match channel.purpose() {
             Some(Purpose::Replaces(replaced)) => self.members.get(replaced),
             _ => None,
@@ -227,7 +227,7 @@ impl WholeCalls {
         );
     }
 
-    fn check_at(&mut self, call: &CallId, at: Moment) {
+    fn check_at(&mut self, call: &CallId, at: Timestamp) {
         let Some(tracker) = self.trackers.get_mut(call) else { return };
         if tracker.due.is_none_or(|due| at < due) {
             tracker.due = Some(at);
@@ -235,11 +235,11 @@ impl WholeCalls {
         }
     }
 
-    pub fn deadline(&self) -> Option<Moment> {
+    pub fn deadline(&self) -> Option<Timestamp> {
         self.due.first().map(|(at, _)| *at).into_iter().chain(self.desk.deadline()).chain(self.search_at).min()
     }
 
-    pub fn tick(&mut self, link: &Cti, channels: &Channels, now: Moment, outputs: &mut Vec<Output>) {
+    pub fn tick(&mut self, link: &Cti, channels: &Channels, now: Timestamp, outputs: &mut Vec<Output>) {
         while self.due.first().is_some_and(|(at, _)| *at <= now) {
             let Some((at, call)) = self.due.pop_first() else { break };
             let Some(tracker) = self.trackers.get_mut(&call) else { continue };
@@ -253,7 +253,7 @@ impl WholeCalls {
         self.read_front_desk(link, channels, now, outputs);
     }
 
-    fn check(&mut self, mut call: CallId, channels: &Channels, now: Moment) {
+    fn check(&mut self, mut call: CallId, channels: &Channels, now: Timestamp) {
         while let Some(other) = self.connected_call(&call, channels) {
             call = self.join(call, other, true, now);
         }
@@ -287,7 +287,7 @@ impl WholeCalls {
     }
 
     /// Returns the call that continues. `may_be_pickup`: a call that has reached no party may have fetched the other one.
-    fn join(&mut self, one: CallId, other: CallId, may_be_pickup: bool, now: Moment) -> CallId {
+    fn join(&mut self, one: CallId, other: CallId, may_be_pickup: bool, now: Timestamp) -> CallId {
         let rank = |call: &CallId| self.trackers.get(call).map(CallTracker::rank);
         let (stays, ends) = if rank(&one) < rank(&other) { (one, other) } else { (other, one) };
         let Some(mut ended) = self.trackers.remove(&ends) else { return stays };

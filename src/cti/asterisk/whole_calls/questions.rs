@@ -3,7 +3,7 @@
 
 use std::collections::VecDeque;
 
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 
 use super::call_tracker::CallTracker;
 use super::{Member, WholeCalls};
@@ -51,7 +51,7 @@ impl Lending {
 }
 
 /// The queries about a new channel.
-pub(super) fn query_about(channel: &Channel, now: Moment, outputs: &mut Vec<Output>) -> (Lending, Presentation) {
+pub(super) fn query_about(channel: &Channel, now: Timestamp, outputs: &mut Vec<Output>) -> (Lending, Presentation) {
     let mut lending = Lending::Own;
     if let Some(device) = channel.device() {
         outputs.push(query(logged_in_user(device), LENT, &channel.id));
@@ -72,7 +72,7 @@ pub(super) fn query_about_ended(
     channel: &Channel,
     member: &Member,
     tracker: &mut CallTracker,
-    now: Moment,
+    now: Timestamp,
 ) -> Option<Output> {
     let is_open = matches!(member.presentation, Presentation::Requested(_))
         && matches!(channel.presentation, Presentation::Unknown | Presentation::Requested(_));
@@ -112,7 +112,7 @@ pub(super) fn query_place(tracker: &CallTracker, channels: &Channels) -> Option<
 }
 
 /// Reads the answer to [`query_place`].
-fn read_place(tracker: &mut CallTracker, status: &Block, channels: &Channels, now: Moment) {
+fn read_place(tracker: &mut CallTracker, status: &Block, channels: &Channels, now: Timestamp) {
     read_traces(tracker, status);
     if let Some(group) = ring_group(status) {
         tracker.set_ring_group(group);
@@ -137,7 +137,7 @@ fn read_place(tracker: &mut CallTracker, status: &Block, channels: &Channels, no
 }
 
 impl WholeCalls {
-    pub(super) fn search_callers(&mut self, channels: &Channels, now: Moment, outputs: &mut Vec<Output>) {
+    pub(super) fn search_callers(&mut self, channels: &Channels, now: Timestamp, outputs: &mut Vec<Output>) {
         if self.search_at.take_if(|at| *at <= now).is_some() && !self.trackers.is_empty() {
             self.search_at = Some(now.after_ms(SEARCH_EVERY_MS));
             outputs.extend(self.trackers.values().filter_map(|tracker| query_place(tracker, channels)));

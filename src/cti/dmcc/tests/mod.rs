@@ -9,7 +9,7 @@ use super::*;
 use crate::csta::app_session;
 use crate::csta::frame::{self, FrameReader};
 
-const NOW: Moment = Moment(0);
+const NOW: Timestamp = Timestamp(0);
 
 fn driver() -> DmccDriver {
     let address = "dmcc://gateway@aes".parse().unwrap();

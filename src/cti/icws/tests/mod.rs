@@ -14,14 +14,14 @@ use super::wire::written;
 use super::*;
 use crate::centre::{CentreAccount, CentreReport};
 
-const NOW: Moment = Moment(1_000_000);
+const NOW: Timestamp = Timestamp(1_000_000);
 const GRANTED: Output = Output::Received(Received::Granted { duration_ms: 0, resumed: false });
 
 /// A driver, and the requests that it has written.
 struct Talk {
     driver: IcwsDriver,
     requests: Vec<Request>,
-    now: Moment,
+    now: Timestamp,
 }
 
 impl Talk {

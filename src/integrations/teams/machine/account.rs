@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use lyncpin_cluster::backoff::Backoff;
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::request::Outcome;
@@ -21,7 +21,7 @@ const BACKOFF: Backoff = Backoff { first_ms: 500, ceiling_ms: 60_000 };
 pub(crate) struct Mark {
     pub user: Arc<str>,
     /// `Some`: the status is set, and no request is sent before this time. `None`: one may be in flight.
-    pub renew_at: Option<Moment>,
+    pub renew_at: Option<Timestamp>,
 }
 
 /// In the order of urgency: a wrong status is worse than a missing one.
@@ -39,20 +39,20 @@ pub(super) struct Account {
     /// The newest record, which may not be stored yet.
     pub mark: Option<Mark>,
     /// Its place in the queues.
-    pub queued: Option<(Task, Moment)>,
+    pub queued: Option<(Task, Timestamp)>,
     is_in_flight: bool,
     /// Whether Graph last confirmed a set or a clear, and when that must be repeated.
-    confirmed: Option<(bool, Moment)>,
+    confirmed: Option<(bool, Timestamp)>,
     /// Until then, an earlier request may undo a confirmed one.
-    doubt_until: Option<Moment>,
+    doubt_until: Option<Timestamp>,
     /// From then on, no status is left.
-    gone_at: Moment,
+    gone_at: Timestamp,
     failures: u32,
-    retry_at: Moment,
+    retry_at: Timestamp,
 }
 
 impl Account {
-    pub fn inherited(mark: Mark, now: Moment) -> Self {
+    pub fn inherited(mark: Mark, now: Timestamp) -> Self {
         // The margin and the limit allow for the other node's clock.
         let renew_at = mark.renew_at.map(|at| at.min(now.after_ms(RENEWAL_MS)));
         Self {
@@ -65,11 +65,11 @@ impl Account {
     }
 
     /// Whether nothing is left to set or to clear.
-    pub fn is_finished(&self, now: Moment) -> bool {
+    pub fn is_finished(&self, now: Timestamp) -> bool {
         self.callers.is_empty() && !self.is_in_flight && self.gone_at <= now
     }
 
-    pub fn wanted_mark(&self, now: Moment) -> Option<Mark> {
+    pub fn wanted_mark(&self, now: Timestamp) -> Option<Mark> {
         let user = self.callers.first().or(self.mark.as_ref().map(|mark| &mark.user))?.clone();
         let renew_at = match self.confirmed {
             Some((true, at)) if !self.callers.is_empty() && self.doubt_until.is_none() => Some(at),
@@ -79,7 +79,7 @@ impl Account {
     }
 
     /// The next request, and its earliest time.
-    pub fn next_task(&self, now: Moment) -> Option<(Task, Moment)> {
+    pub fn next_task(&self, now: Timestamp) -> Option<(Task, Timestamp)> {
         let (task, at) = match (self.callers.is_empty(), self.confirmed) {
             (false, Some((true, at))) => (Task::Renew, at),
             (false, _) => (Task::Set, now),
@@ -96,7 +96,7 @@ impl Account {
         }
     }
 
-    pub fn answered(&mut self, was_set: bool, sent_at: Moment, outcome: Outcome, now: Moment) {
+    pub fn answered(&mut self, was_set: bool, sent_at: Timestamp, outcome: Outcome, now: Timestamp) {
         self.is_in_flight = false;
         if was_set && matches!(outcome, Outcome::Done | Outcome::Failed { is_definite: false, .. }) {
             self.gone_at = now.after_ms(LATE_MS + EXPIRY_MS);

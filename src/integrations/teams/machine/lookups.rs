@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 
 use super::request::ObjectId;
 
@@ -16,7 +16,7 @@ const MISSING_MS: u64 = 3_600_000;
 pub(super) struct Lookups {
     entries: BTreeMap<Arc<str>, Entry>,
     queue: VecDeque<Arc<str>>,
-    sweep_at: Moment,
+    sweep_at: Timestamp,
 }
 
 #[derive(Debug)]
@@ -25,13 +25,13 @@ enum Entry {
     Open,
     Cached {
         account: Option<ObjectId>,
-        until: Moment,
+        until: Timestamp,
     },
 }
 
 impl Lookups {
     /// The cached account. If no result is cached, this queues a lookup.
-    pub fn resolve(&mut self, user: &Arc<str>, now: Moment) -> Option<ObjectId> {
+    pub fn resolve(&mut self, user: &Arc<str>, now: Timestamp) -> Option<ObjectId> {
         match self.entries.get(user) {
             Some(Entry::Cached { account, until }) if *until > now => return *account,
             Some(Entry::Open) => {}
@@ -55,7 +55,7 @@ impl Lookups {
         }
     }
 
-    pub fn cache(&mut self, user: Arc<str>, account: Option<ObjectId>, now: Moment) {
+    pub fn cache(&mut self, user: Arc<str>, account: Option<ObjectId>, now: Timestamp) {
         if now >= self.sweep_at {
             self.entries.retain(|_, entry| !matches!(entry, Entry::Cached { until, .. } if *until <= now));
             self.sweep_at = now.after_ms(MISSING_MS);

@@ -20,7 +20,7 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 
 use self::account::{Account, Task};
 pub(crate) use self::account::{EXPIRY_MINUTES, Mark};
@@ -41,7 +41,7 @@ pub(crate) struct Batch {
     /// `None` removes a mark.
     pub marks: Vec<(ObjectId, Option<Mark>)>,
     /// The end of a `Retry-After`, which also binds a successor.
-    pub paused_until: Option<Moment>,
+    pub paused_until: Option<Timestamp>,
 }
 
 /// The statuses of all people. Each table holds a person at most once, so the user list bounds it.
@@ -52,22 +52,22 @@ pub(crate) struct Statuses {
     lookups: Lookups,
     accounts: BTreeMap<ObjectId, Account>,
     /// One for each [`Task`], by earliest time.
-    queues: [BTreeSet<(Moment, ObjectId)>; 3],
+    queues: [BTreeSet<(Timestamp, ObjectId)>; 3],
     unsaved: BTreeMap<ObjectId, Option<Mark>>,
     directory: Pace,
     presence: Pace,
-    paused_until: Moment,
-    saved_pause: Moment,
+    paused_until: Timestamp,
+    saved_pause: Timestamp,
 }
 
 impl Statuses {
     /// Continues from what is stored.
     pub fn resume(
         marks: Vec<(ObjectId, Mark)>,
-        paused_until: Moment,
+        paused_until: Timestamp,
         in_call: &[String],
         requests_per_second: u32,
-        now: Moment,
+        now: Timestamp,
     ) -> Self {
         let mut statuses = Self {
             in_call: BTreeMap::new(),
@@ -91,7 +91,7 @@ impl Statuses {
         statuses
     }
 
-    pub fn observe(&mut self, user: &str, is_in_call: bool, now: Moment) {
+    pub fn observe(&mut self, user: &str, is_in_call: bool, now: Timestamp) {
         if !is_in_call {
             if let Some(Some(id)) = self.in_call.remove(user) {
                 self.update(id, now, |account| account.callers.retain(|caller| **caller != *user));
@@ -104,7 +104,7 @@ impl Statuses {
     }
 
     /// Exactly these users are in a call.
-    pub fn observe_all(&mut self, in_call: &[String], now: Moment) {
+    pub fn observe_all(&mut self, in_call: &[String], now: Timestamp) {
         let mut ended = self.in_call.clone();
         for user in in_call {
             ended.remove(user.as_str());
@@ -122,7 +122,7 @@ impl Statuses {
         (paused_until.is_some() || !self.unsaved.is_empty()).then(|| Batch { marks: marks(), paused_until })
     }
 
-    pub fn saved(&mut self, batch: Batch, now: Moment) {
+    pub fn saved(&mut self, batch: Batch, now: Timestamp) {
         self.saved_pause = batch.paused_until.unwrap_or(self.saved_pause);
         for (id, mark) in batch.marks {
             if self.unsaved.get(&id) == Some(&mark) {
@@ -135,7 +135,7 @@ impl Statuses {
     }
 
     /// A request that is due and within the limits. Send it at once, and return it to [`Self::answered`].
-    pub fn next_request(&mut self, now: Moment) -> Option<Request> {
+    pub fn next_request(&mut self, now: Timestamp) -> Option<Request> {
         if now < self.paused_until {
             return None;
         }
@@ -144,7 +144,7 @@ impl Statuses {
         Some(Request { action, sent_at: now })
     }
 
-    pub fn answered(&mut self, Request { action, sent_at }: Request, outcome: Outcome, now: Moment) {
+    pub fn answered(&mut self, Request { action, sent_at }: Request, outcome: Outcome, now: Timestamp) {
         self.pace_of(&action).answered(matches!(outcome, Outcome::Failed { .. }), sent_at, now);
         if let Outcome::Failed { retry_after_ms: Some(ms), .. } = outcome {
             self.paused_until = self.paused_until.max(now.after_ms(ms.min(PAUSE_MS_MAX)));
@@ -181,7 +181,7 @@ impl Statuses {
     }
 
     /// For how long the oldest queued request has been due.
-    pub fn lag_ms(&self, now: Moment) -> u64 {
+    pub fn lag_ms(&self, now: Timestamp) -> u64 {
         self.queues.iter().filter_map(BTreeSet::first).map(|(at, _)| now.ms_from(*at)).max().unwrap_or_default()
     }
 
@@ -189,14 +189,14 @@ impl Statuses {
         if matches!(action, Action::Find(_)) { &mut self.directory } else { &mut self.presence }
     }
 
-    fn next_lookup(&mut self, now: Moment) -> Option<Action> {
+    fn next_lookup(&mut self, now: Timestamp) -> Option<Action> {
         if !self.directory.allows(now) {
             return None;
         }
         self.lookups.pop(|user| self.in_call.contains_key(user)).map(Action::Find)
     }
 
-    fn next_change(&mut self, now: Moment) -> Option<Action> {
+    fn next_change(&mut self, now: Timestamp) -> Option<Action> {
         while self.presence.allows(now) {
             let (_, id) = *self.queues.iter().filter_map(BTreeSet::first).find(|(at, _)| *at <= now)?;
             let action = self.update(id, now, |account| {
@@ -214,14 +214,14 @@ impl Statuses {
         None
     }
 
-    fn resolved(&mut self, user: Arc<str>, account: Option<ObjectId>, now: Moment) {
+    fn resolved(&mut self, user: Arc<str>, account: Option<ObjectId>, now: Timestamp) {
         self.lookups.cache(user.clone(), account, now);
         if self.in_call.contains_key(&user) {
             self.attach(user, account, now);
         }
     }
 
-    fn attach(&mut self, user: Arc<str>, account: Option<ObjectId>, now: Moment) {
+    fn attach(&mut self, user: Arc<str>, account: Option<ObjectId>, now: Timestamp) {
         self.in_call.insert(user.clone(), account);
         if let Some(id) = account {
             self.update(id, now, |account| account.callers.push(user));
@@ -229,7 +229,7 @@ impl Statuses {
     }
 
     /// Changes an account, then derives its mark and its place in the queues.
-    fn update<T>(&mut self, id: ObjectId, now: Moment, change: impl FnOnce(&mut Account) -> T) -> T {
+    fn update<T>(&mut self, id: ObjectId, now: Timestamp, change: impl FnOnce(&mut Account) -> T) -> T {
         let account = self.accounts.entry(id).or_default();
         let result = change(account);
         if let Some((task, at)) = account.queued.take() {

@@ -1,7 +1,7 @@
 //! The rate limit for one quota of Graph.
 
 use lyncpin_cluster::backoff::Backoff;
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 
 /// A caller that is late may catch up on this much time.
 const BURST_MS: u64 = 200;
@@ -16,26 +16,26 @@ pub(super) struct Pace {
     in_flight: usize,
     /// In a row. Requests that were in flight together count once.
     failures: u32,
-    failed_at: Moment,
+    failed_at: Timestamp,
 }
 
 impl Pace {
-    pub fn new(per_second: u32, now: Moment) -> Self {
+    pub fn new(per_second: u32, now: Timestamp) -> Self {
         let interval_us = 1_000_000_u64.div_ceil(per_second.max(1).into());
         Self { interval_us, next_us: now.0 * 1_000, in_flight: 0, failures: 0, failed_at: now }
     }
 
-    pub fn allows(&self, now: Moment) -> bool {
+    pub fn allows(&self, now: Timestamp) -> bool {
         let backs_off = self.failures > 0 && now < self.failed_at.after_ms(BACKOFF.delay_ms(self.failures));
         !backs_off && self.in_flight < IN_FLIGHT_MAX && self.next_us <= now.0 * 1_000
     }
 
-    pub fn sent(&mut self, now: Moment) {
+    pub fn sent(&mut self, now: Timestamp) {
         self.in_flight += 1;
         self.next_us = self.next_us.max(now.0.saturating_sub(BURST_MS) * 1_000) + self.interval_us;
     }
 
-    pub fn answered(&mut self, has_failed: bool, sent_at: Moment, now: Moment) {
+    pub fn answered(&mut self, has_failed: bool, sent_at: Timestamp, now: Timestamp) {
         self.in_flight -= 1;
         if !has_failed {
             self.failures = 0;

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::sync::Arc;
 
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 
 /// The GUID of an account in Entra ID. It is a number, so it is safe in a path and in a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -34,7 +34,7 @@ pub enum Action {
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Request {
     pub action: Action,
-    pub(super) sent_at: Moment,
+    pub(super) sent_at: Timestamp,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

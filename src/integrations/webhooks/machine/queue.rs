@@ -14,7 +14,7 @@ use std::sync::Arc;
 
 use lyncpin_cluster::backoff::Backoff;
 use lyncpin_proto::config::{WebhookEvent, Webhooks};
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 
 use super::attempt::Attempt;
 use super::report::Report;
@@ -33,7 +33,7 @@ const RETRY_AFTER_MAX_MS: u64 = 3_600_000;
 /// An entry of the outbox, without its content. Ordered by age.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Event {
-    pub at: Moment,
+    pub at: Timestamp,
     pub kind: WebhookEvent,
     pub call: Arc<str>,
     pub key: Arc<str>,
@@ -53,7 +53,7 @@ struct Call {
     events: Vec<Arc<Event>>,
     /// The number of failed attempts to deliver the first event.
     failures: u32,
-    retry_at: Moment,
+    retry_at: Timestamp,
 }
 
 #[derive(Default)]
@@ -69,11 +69,11 @@ pub(crate) struct Queue {
     ready: [BTreeSet<(u32, Arc<Event>)>; 3],
     /// By lane.
     in_flight: [BTreeSet<Arc<Event>>; 3],
-    backing_off: BTreeSet<(Moment, Arc<Event>)>,
+    backing_off: BTreeSet<(Timestamp, Arc<Event>)>,
     /// While the receiver is busy or does not answer: the number of the next request, and its time.
-    probe: Option<(u32, Moment)>,
+    probe: Option<(u32, Timestamp)>,
     /// A failed retry pauses the others. Otherwise a receiver that refuses everything would be flooded.
-    retries_from: Moment,
+    retries_from: Timestamp,
     completed: Vec<Arc<str>>,
     report: Report,
 }
@@ -107,7 +107,7 @@ impl Queue {
     }
 
     /// The next event to send. The caller passes it to [`Self::finish`] or [`Self::complete`].
-    pub fn poll(&mut self, now: Moment) -> Option<Arc<Event>> {
+    pub fn poll(&mut self, now: Timestamp) -> Option<Arc<Event>> {
         self.expire(now);
         self.end_back_offs(now);
         if self.report.is_gone || now < self.report.held_until || self.probe.is_some_and(|(_, at)| now < at) {
@@ -121,7 +121,7 @@ impl Queue {
         Some(event)
     }
 
-    pub fn finish(&mut self, event: &Arc<Event>, attempt: &Attempt, now: Moment) {
+    pub fn finish(&mut self, event: &Arc<Event>, attempt: &Attempt, now: Timestamp) {
         let is_unavailable = matches!(attempt, Attempt::Busy { .. } | Attempt::Unanswered { .. });
         self.probe = is_unavailable.then_some(self.probe.unwrap_or(probe(1, now)));
         match attempt {
@@ -167,9 +167,9 @@ impl Queue {
     pub fn resume(&mut self) {
         self.report.is_gone = false;
         self.report.failures_in_a_row = 0;
-        self.report.held_until = Moment(0);
+        self.report.held_until = Timestamp(0);
         self.probe = None;
-        self.end_back_offs(Moment(u64::MAX));
+        self.end_back_offs(Timestamp(u64::MAX));
     }
 
     /// The keys of the events that this receiver no longer needs, in the order in which they were settled.
@@ -177,7 +177,7 @@ impl Queue {
         std::mem::take(&mut self.completed)
     }
 
-    pub fn report(&self, now: Moment) -> Report {
+    pub fn report(&self, now: Timestamp) -> Report {
         let is_behind = self.ends.first().is_some_and(|oldest| oldest.at.after_ms(BEHIND_MS) < now);
         Report { queued: (self.live.len() + self.ends.len()) as u64, is_behind, ..self.report.clone() }
     }
@@ -187,7 +187,7 @@ impl Queue {
         self.ready[Lane::for_event(&event, failures) as usize].insert((failures, event));
     }
 
-    fn back_off(&mut self, event: &Arc<Event>, now: Moment) {
+    fn back_off(&mut self, event: &Arc<Event>, now: Timestamp) {
         let Some(call) = self.calls.get_mut(&event.call) else { return };
         let lane = Lane::for_event(event, call.failures);
         if lane == Lane::Retries {
@@ -199,7 +199,7 @@ impl Queue {
         self.backing_off.insert((call.retry_at, event.clone()));
     }
 
-    fn end_back_offs(&mut self, until: Moment) {
+    fn end_back_offs(&mut self, until: Timestamp) {
         while self.backing_off.first().is_some_and(|(at, _)| *at <= until)
             && let Some((_, event)) = self.backing_off.pop_first()
         {
@@ -207,7 +207,7 @@ impl Queue {
         }
     }
 
-    fn expire(&mut self, now: Moment) {
+    fn expire(&mut self, now: Timestamp) {
         while let Some(event) = self.expired(&self.live, LIVE_MS, now) {
             self.report.late += 1;
             self.complete(&event);
@@ -219,13 +219,13 @@ impl Queue {
         }
     }
 
-    fn expired(&self, events: &BTreeSet<Arc<Event>>, keep_ms: u64, now: Moment) -> Option<Arc<Event>> {
+    fn expired(&self, events: &BTreeSet<Arc<Event>>, keep_ms: u64, now: Timestamp) -> Option<Arc<Event>> {
         let is_full = events.len() > self.events_max;
         let mut expired = events.iter().take_while(|event| is_full || event.at.after_ms(keep_ms) < now);
         expired.find(|event| !self.in_flight.iter().any(|lane| lane.contains(*event))).cloned()
     }
 }
 
-fn probe(nth: u32, now: Moment) -> (u32, Moment) {
+fn probe(nth: u32, now: Timestamp) -> (u32, Timestamp) {
     (nth, now.after_ms(PROBE.delay_ms(nth)))
 }

@@ -1,6 +1,6 @@
 //! A receiver's state as administrators see it. It is stored, so it outlasts the sending node.
 
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -18,11 +18,11 @@ pub(crate) struct Report {
     pub late: u64,
     /// Ends of calls that were given up.
     pub dropped: u64,
-    pub dropped_at: Option<Moment>,
+    pub dropped_at: Option<Timestamp>,
     pub is_behind: bool,
     pub is_gone: bool,
     /// From `Retry-After`.
-    pub held_until: Moment,
+    pub held_until: Timestamp,
     pub failures_in_a_row: u32,
     /// Newest first.
     pub failures: Vec<WebhookFailure>,
@@ -58,7 +58,7 @@ impl Report {
         }
     }
 
-    pub(super) fn note_failure(&mut self, reason: &str, now: Moment) {
+    pub(super) fn note_failure(&mut self, reason: &str, now: Timestamp) {
         let message: String = reason.chars().take(REASON_CHARS_MAX).collect();
         self.failures_in_a_row = self.failures_in_a_row.saturating_add(1);
         self.failures.retain(|failure| failure.message != message);

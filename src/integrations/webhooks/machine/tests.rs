@@ -2,19 +2,19 @@ use std::sync::Arc;
 
 use lyncpin_proto::config::WebhookEvent::{self, Answered, Ended, Ringing};
 use lyncpin_proto::config::{Secret, Webhooks};
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 
 use super::*;
 
 /// A queue, and a receiver that answers after 200 ms.
 struct Rig {
     queue: Queue,
-    now: Moment,
+    now: Timestamp,
 }
 
 impl Rig {
     fn new() -> Self {
-        Self { queue: Queue::new(&Webhooks::default(), Report::default()), now: Moment(0) }
+        Self { queue: Queue::new(&Webhooks::default(), Report::default()), now: Timestamp(0) }
     }
 
     fn push(&mut self, call: impl ToString, kinds: &[WebhookEvent]) {

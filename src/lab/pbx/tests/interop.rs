@@ -2,12 +2,12 @@
 
 use lyncpin_cti::{Driver, Output};
 use lyncpin_proto::config::{Cti, Secret};
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::link::{LinkRequest, Received, SystemStatus, InvokeId};
 
 use super::*;
 
-const NOW: Moment = Moment(0);
+const NOW: Timestamp = Timestamp(0);
 
 fn driver(address: &str) -> Box<dyn Driver> {
     let link = Cti { address: address.parse().unwrap(), switch_name: Some("CM1".into()), ..Cti::default() };

@@ -13,7 +13,7 @@ use lyncpin_presence as presence;
 use lyncpin_proto::config::{Checked, Config, LastGood, NO_NAME, Diagnostic, Severity, load, reference, sort};
 use lyncpin_proto::text::plural::counted;
 use lyncpin_users::active_directory::{attribute_faults, filter_fault};
-use lyncpin_users::files::{DirectoryWatch, contacts, dial_plan, unknown_groups, unstated_prefix};
+use lyncpin_users::files::{UsersFileWatch, contacts, dial_plan, unknown_groups, unstated_prefix};
 use serde::Serialize;
 
 use super::installed::usual_config;
@@ -100,12 +100,12 @@ impl Report {
 
     /// Like `of_file`, but also returns what was read, because many users take long to load. The user list is
     /// `None` if it has faults.
-    pub(crate) fn read(path: &Path) -> (Self, Config, Option<DirectoryWatch>) {
+    pub(crate) fn read(path: &Path) -> (Self, Config, Option<UsersFileWatch>) {
         Self::from_checked(path, load(path))
     }
 
     /// Builds the report like `read`, for a file that has been loaded.
-    pub(super) fn from_checked(path: &Path, checked: Checked) -> (Self, Config, Option<DirectoryWatch>) {
+    pub(super) fn from_checked(path: &Path, checked: Checked) -> (Self, Config, Option<UsersFileWatch>) {
         let mut diagnostics = checked.diagnostics;
         let mut users_file = None;
         if diagnostics.iter().all(|diagnostic| !matches!(diagnostic.rule, "unreadable" | "syntax" | "too_long")) {
@@ -117,7 +117,7 @@ impl Report {
             let is_reported = |key: &str| {
                 diagnostics.iter().any(|reported| reported.is_fault() && reported.file.is_none() && reported.key == key)
             };
-            let more = match DirectoryWatch::open(&checked.config, &checked.lines) {
+            let more = match UsersFileWatch::open(&checked.config, &checked.lines) {
                 Ok((read, warnings)) => {
                     users_file = Some(read);
                     warnings

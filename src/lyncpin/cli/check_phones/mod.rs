@@ -10,7 +10,7 @@ use clap::Args;
 use lyncpin_proto::config::Config;
 use lyncpin_site::phone_check::check_link;
 use lyncpin_site::phone_check::view::LinkTestView;
-use lyncpin_users::files::DirectoryWatch;
+use lyncpin_users::files::UsersFileWatch;
 
 use self::report::Report;
 use super::check_config;
@@ -71,7 +71,7 @@ impl CheckPhones {
     }
 
     /// Checks one link after the other. With two links at once, a phone would ring twice.
-    async fn check_links(&self, config: &Config, users_file: &DirectoryWatch) -> Report {
+    async fn check_links(&self, config: &Config, users_file: &UsersFileWatch) -> Report {
         let mut links: Vec<LinkTestView> = Vec::new();
         for link in &config.cti {
             let system = config.system_of(link);
@@ -84,7 +84,7 @@ impl CheckPhones {
     }
 
     /// Whether a phone belongs to this system: by `--system`, else by its users, else every system counts.
-    fn is_of(&self, phone: &str, system: Option<&str>, config: &Config, user_list: &DirectoryWatch) -> bool {
+    fn is_of(&self, phone: &str, system: Option<&str>, config: &Config, user_list: &UsersFileWatch) -> bool {
         if self.system.is_some() {
             return config.system_named(self.system.as_deref()).as_deref() == system;
         }

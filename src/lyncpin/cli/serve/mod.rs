@@ -15,7 +15,7 @@ use lyncpin_node::transport::{RESERVE_MAX, raise_limit, take_inherited_sockets};
 use lyncpin_proto::config::site::Merged;
 use lyncpin_proto::config::{Checked, Config, LastGood, Lines, Diagnostic, load};
 use lyncpin_site::settings::NodeSettings;
-use lyncpin_users::files::{DirectoryWatch, NO_COPY};
+use lyncpin_users::files::{UsersFileWatch, NO_COPY};
 use tracing::{error, info, warn};
 
 use self::process::Process;
@@ -49,7 +49,7 @@ pub struct Serve {
 #[derive(Debug)]
 pub struct Prepared {
     pub config: Config,
-    pub directory: Arc<DirectoryWatch>,
+    pub users_file: Arc<UsersFileWatch>,
     /// Warnings, and faults with which the node can start. They are logged as soon as logging has started.
     pub diagnostics: Vec<Diagnostic>,
 }
@@ -92,7 +92,7 @@ impl Serve {
             }
 
             let config = &mut prepared.config;
-            let users_file = prepared.directory.clone();
+            let users_file = prepared.users_file.clone();
             let pbx = match embedded::start(config).await {
                 Ok(pbx) => pbx,
                 Err(error) => {
@@ -146,8 +146,8 @@ impl Serve {
     pub fn prepare(&self) -> Result<Prepared, Report> {
         let Some(path) = &self.config else {
             let config = demo_config();
-            return match DirectoryWatch::open(&config, &Lines::default()) {
-                Ok((users_file, diagnostics)) => Ok(Prepared { config, directory: Arc::new(users_file), diagnostics }),
+            return match UsersFileWatch::open(&config, &Lines::default()) {
+                Ok((users_file, diagnostics)) => Ok(Prepared { config, users_file: Arc::new(users_file), diagnostics }),
                 Err(diagnostics) => Err(Report::new("the built-in configuration", diagnostics)),
             };
         };
@@ -164,7 +164,7 @@ fn read_named_files(path: &Path, checked: &Checked) -> Result<Prepared, Report> 
         (report, config, Some(users_file)) if report.is_good() => {
             let (users_file, more) = users_file.keeping(LastGood::of(&config));
             let diagnostics = report.problems.into_iter().chain(more).collect();
-            Ok(Prepared { config, directory: Arc::new(users_file), diagnostics })
+            Ok(Prepared { config, users_file: Arc::new(users_file), diagnostics })
         }
         (report, ..) => work_around(checked, report),
     }
@@ -177,13 +177,13 @@ fn work_around(checked: &Checked, report: Report) -> Result<Prepared, Report> {
     if checked.has_faults() || !copies.has_started() {
         return Err(report);
     }
-    let Ok((users_file, reported)) = DirectoryWatch::begin(&checked.config, &checked.lines, copies) else {
+    let Ok((users_file, reported)) = UsersFileWatch::begin(&checked.config, &checked.lines, copies) else {
         return Err(report);
     };
     // The report already contains all other diagnostics.
     let more = reported.into_iter().filter(|diagnostic| diagnostic.rule == NO_COPY);
     let diagnostics = report.problems.into_iter().chain(more).collect();
-    Ok(Prepared { config: checked.config.clone(), directory: Arc::new(users_file), diagnostics })
+    Ok(Prepared { config: checked.config.clone(), users_file: Arc::new(users_file), diagnostics })
 }
 
 /// Logs a diagnostic with which the node starts nevertheless.
@@ -223,7 +223,7 @@ fn print_addresses(
     out.flush()
 }
 
-fn after_first_start(gateway: &Gateway, users_file: &DirectoryWatch) {
+fn after_first_start(gateway: &Gateway, users_file: &UsersFileWatch) {
     if let Some(Err(error)) = users_file.copies().map(LastGood::serves) {
         warn!(reason = %error, "the next start cannot work around a broken file: nothing can be kept in [node] data_dir");
     }
@@ -255,7 +255,7 @@ mod tests {
     fn without_a_file_the_demo_users_are_there() {
         let prepared = Serve::default().prepare().expect("built in");
         assert!(prepared.config.lab.embedded_pbx);
-        assert!(prepared.directory.current().appearance("sip:carol@contoso.com", None).is_ok());
+        assert!(prepared.users_file.current().appearance("sip:carol@contoso.com", None).is_ok());
     }
 
     #[test]
@@ -277,20 +277,20 @@ mod tests {
         std::fs::write(file("password"), "secret").expect("write");
         std::fs::write(file("users.csv"), "sip,line,device\nsip:bob@contoso.com,tel:2,5102\n").expect("write");
         let prepare = || Serve { config: Some(file("lyncpin.toml")), ..Serve::default() }.prepare();
-        let rules = |diagnostics: &[Diagnostic]| {
+        let config = |diagnostics: &[Diagnostic]| {
             diagnostics.iter().filter(|diagnostic| diagnostic.is_fault()).map(|diagnostic| diagnostic.rule).collect::<Vec<_>>()
         };
 
         let prepared = prepare().expect("good");
-        assert_eq!(rules(&prepared.diagnostics), [""; 0]);
+        assert_eq!(config(&prepared.diagnostics), [""; 0]);
         std::fs::remove_file(file("password")).expect("remove");
-        assert_eq!(rules(&prepare().expect_err("it has never served").problems), ["unreadable"]);
-        prepared.directory.copies().expect("they are kept").serves().expect("written");
+        assert_eq!(config(&prepare().expect_err("it has never served").problems), ["unreadable"]);
+        prepared.users_file.copies().expect("they are kept").serves().expect("written");
         std::fs::write(file("users.csv"), "sip,line,device\nx\n").expect("write");
         let prepared = prepare().expect("it has served");
-        assert_eq!(rules(&prepared.diagnostics), ["unreadable", "csv_fields"], "both are reported");
-        assert!(prepared.directory.current().appearance("sip:bob@contoso.com", None).is_ok());
+        assert_eq!(config(&prepared.diagnostics), ["unreadable", "csv_fields"], "both are reported");
+        assert!(prepared.users_file.current().appearance("sip:bob@contoso.com", None).is_ok());
         std::fs::write(file("lyncpin.toml"), format!("{text}reload = 1\n")).expect("write");
-        assert!(rules(&prepare().expect_err("the configuration itself").problems).contains(&"unknown_key"));
+        assert!(config(&prepare().expect_err("the configuration itself").problems).contains(&"unknown_key"));
     }
 }

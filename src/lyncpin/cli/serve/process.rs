@@ -98,17 +98,17 @@ impl Process {
     }
 
     async fn start_gateway(&mut self) -> Result<Gateway, Box<dyn Error>> {
-        let Prepared { config, directory, .. } = &self.in_use;
+        let Prepared { config, users_file, .. } = &self.in_use;
         self.admin.balancers.set(&config.sip.balancers);
         if self.phone_page != config.phone_page {
             self.phone_page = config.phone_page.clone();
-            serve_phone_page(&mut self.admin, &config.phone_page, directory.copies().cloned()).await?;
+            serve_phone_page(&mut self.admin, &config.phone_page, users_file.copies().cloned()).await?;
         }
         let address = config.pair_address.ip;
         self.admin.pair_address.send_if_modified(|present| std::mem::replace(present, address) != address);
 
         let options = Options { arbiters: self.threads, ..Options::default() };
-        let start = Gateway::start_as(&mut self.membership, config.clone(), directory.clone(), options);
+        let start = Gateway::start_as(&mut self.membership, config.clone(), users_file.clone(), options);
         let gateway = tokio::select! {
             started = while_starting(&self.starting, start) => started?,
             // The node has no users yet and may be waiting for other voters, so it exits at once.

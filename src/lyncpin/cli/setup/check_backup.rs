@@ -35,7 +35,7 @@ impl CheckBackup {
     fn execute(&self, out: &mut impl Write) -> Result<(), Failed> {
         let Backup { site, missing_key, .. } = Backup::open(&self.file, &self.key)?;
         let accounts = counted(site.accounts, "account");
-        let users = counted(site.entered_users, "entered user");
+        let users = counted(site.manual_users, "entered user");
         let settings = match site.settings.number {
             0 => "no stored settings".to_owned(),
             number => format!("version {number} of the settings"),

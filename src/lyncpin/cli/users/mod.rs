@@ -150,7 +150,7 @@ impl UsersCommand {
             Action::Add(add) => self.post("/api/v1/users", &add.entered(), out),
             Action::Remove { who } => {
                 let call = call()?;
-                let user = entered(&call, who)?;
+                let user = manual_user(&call, who)?;
                 let path = format!("/api/v1/users/{}?version={}", escaped(&user.id), user.version);
                 self.done(&call.send(Method::Delete, &path, &[])?, out)
             }
@@ -201,7 +201,7 @@ impl Add {
 }
 
 /// The entered user with this SIP address, id or mail address.
-fn entered(call: &Call, who: &str) -> Result<ListedUserView, Failed> {
+fn manual_user(call: &Call, who: &str) -> Result<ListedUserView, Failed> {
     let bare = |user: &str| user.trim_start_matches("sip:").to_lowercase();
     let path = format!("/api/v1/users?like={}&source=entered&max={USERS_MAX}", escaped(&bare(who)));
     let mut found = read::<Found>(call.get(&path)?)?.users;
@@ -229,7 +229,7 @@ fn entered(call: &Call, who: &str) -> Result<ListedUserView, Failed> {
 
 fn source(source: Source) -> &'static str {
     match source {
-        Source::Entered => "added or imported",
+        Source::Manual => "added or imported",
         Source::File => "users file",
         Source::ActiveDirectory => "Active Directory",
     }

@@ -9,7 +9,7 @@ use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::node::link_status::{QueryStatus, LinkCheck, LinkStatus};
 use lyncpin_node::actor::node::links::LinkEntry;
 use lyncpin_proto::alert::{Alert, AlertKind};
-use lyncpin_proto::machine::directory::Directory;
+use lyncpin_proto::machine::directory::UserIndex;
 use lyncpin_proto::text::plural::listed;
 use tokio::time::{sleep, timeout};
 
@@ -40,8 +40,8 @@ impl NodeBackend {
     }
 
     /// Reads every user, unless the list is still the one that was `compared` last.
-    fn find_unlinked_systems(&self, compared: &mut Weak<Directory>) {
-        let users = self.node.rules.load().directory.clone();
+    fn find_unlinked_systems(&self, compared: &mut Weak<UserIndex>) {
+        let users = self.node.session_config.load().user_index.clone();
         if std::mem::replace(compared, Arc::downgrade(&users)).ptr_eq(compared) {
             return;
         }

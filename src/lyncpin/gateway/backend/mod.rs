@@ -110,7 +110,7 @@ impl NodeBackend {
         if are_short() {
             reasons.push(NotReady::NoFileDescriptor);
         }
-        if self.alerts.has_no_certificate() && node.rules.load().via_transport == "TLS" {
+        if self.alerts.has_no_certificate() && node.session_config.load().via_transport == "TLS" {
             reasons.push(NotReady::NoCertificate);
         }
         reasons

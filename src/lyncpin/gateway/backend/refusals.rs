@@ -10,14 +10,14 @@ use lyncpin_admin::{NearestView, RefusalView};
 use lyncpin_node::actor::node::refusals::RefusedSignIn;
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::spawn_blocking;
-use lyncpin_proto::machine::directory::{Directory, user_hash};
+use lyncpin_proto::machine::directory::{UserIndex, user_hash};
 use lyncpin_proto::machine::nearest::nearest;
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::phone_book::PhoneBook;
 use lyncpin_proto::machine::refusal::Refusal;
 use lyncpin_proto::machine::user_list::Source;
 use lyncpin_site::accounts::page_refusal::PageRefusal;
-use lyncpin_site::people::Register;
+use lyncpin_site::people::PersonRegistry;
 use lyncpin_site::phone_page::PhonePage;
 use lyncpin_users::active_directory::LeftOutAccounts;
 use lyncpin_users::{InUse, UserList};
@@ -53,7 +53,7 @@ fn depends_on_list(refusal: &RefusalView) -> bool {
 }
 
 /// Compares refusals with the present list. A user may be listed by now, or left out because of their domain account.
-fn explain(refusals: &mut [RefusalView], user_list: &Directory, left_out: &[LeftOutAccounts]) {
+fn explain(refusals: &mut [RefusalView], user_list: &UserIndex, left_out: &[LeftOutAccounts]) {
     let mut accounts: BTreeMap<u64, &LeftOutAccounts> = BTreeMap::new();
     for group in left_out {
         for user in &group.named {
@@ -77,9 +77,9 @@ fn explain(refusals: &mut [RefusalView], user_list: &Directory, left_out: &[Left
 }
 
 /// Replaces the advice to add a missing user, if that user has been removed or locked out.
-fn note_leavers(refusals: &mut [RefusalView], register: &Register) {
+fn note_leavers(refusals: &mut [RefusalView], registry: &PersonRegistry) {
     for refusal in refusals.iter_mut().filter(|refusal| depends_on_list(refusal) && !refusal.is_fixed) {
-        if register.has_left(&Address::of(&refusal.user)) {
+        if registry.has_left(&Address::of(&refusal.user)) {
             refusal.reason = HAS_LEFT.to_owned();
             refusal.cause = "this person has left the user list".to_owned();
             refusal.remedy = "none, unless that was a mistake".to_owned();
@@ -112,7 +112,7 @@ struct Cache {
 impl NearestEntries {
     fn fill(&self, users: &UserList, refusals: &mut [RefusalView]) {
         let in_use = users.in_use();
-        explain(refusals, &in_use.directory, &users.head(Source::ActiveDirectory).unwrap_or_default().left_out);
+        explain(refusals, &in_use.user_index, &users.head(Source::ActiveDirectory).unwrap_or_default().left_out);
         let book = users.phone_book_at_hand();
         let mut cache = self.0.lock();
         if cache.list != in_use.digest || cache.found.len() > CACHED_MAX {
@@ -140,8 +140,8 @@ impl NearestEntries {
 
 /// Reads the whole list.
 fn nearest_entry(refusal: &RefusalView, in_use: &InUse, book: &PhoneBook) -> Option<NearestView> {
-    let row = nearest(&in_use.directory, &refusal.user, &refusal.line)?;
-    let entry = in_use.directory.iter().nth(row)?;
+    let row = nearest(&in_use.user_index, &refusal.user, &refusal.line)?;
+    let entry = in_use.user_index.iter().nth(row)?;
     Some(NearestView {
         user: entry.sip.to_owned(),
         name: book.name_of(entry.sip).unwrap_or_default().to_owned(),
@@ -185,10 +185,10 @@ impl NodeBackend {
         let users: Arc<UserList> = self.features.users.list.clone();
         let mut filled = refusals.clone();
         let page = self.features.phone_page.phones.clone();
-        let register = self.features.people.register.clone();
+        let registry = self.features.people.registry.clone();
         let filling = spawn_blocking(move || {
             entries.fill(&users, &mut filled);
-            note_leavers(&mut filled, &register);
+            note_leavers(&mut filled, &registry);
             if let Some(page) = page {
                 note_sign_ins(&mut filled, &page);
             }
@@ -219,7 +219,7 @@ mod tests {
 
     #[test]
     fn a_disabled_account_is_named_and_a_listed_user_is_fixed() {
-        let user_list = Directory::new([Appearance::new("sip:anna@contoso.com", "tel:5110", "5110")]).unwrap();
+        let user_list = UserIndex::new([Appearance::new("sip:anna@contoso.com", "tel:5110", "5110")]).unwrap();
         let left_out = by_reason(&[LeftOut { user: "sip:Dave@contoso.com".into(), why: WhyLeftOut::AccountDisabled }]);
         let mut refusals = [("dave", "tel:5111"), ("anna", "tel:5110"), ("anna", "tel:5111")]
             .map(|(user, line)| refusal(format!("sip:{user}@contoso.com"), line));
@@ -234,7 +234,7 @@ mod tests {
     async fn the_entry_that_was_meant_is_named_with_its_source() {
         let anna = Appearance::new("sip:anna@contoso.com", "tel:+498912345110", "5110");
         let people = People::new(&[Person { name: "Anna Beck".into(), ..Person::default() }]);
-        let users = FileUsers { directory: Directory::new([anna]).unwrap().into(), people: people.into() };
+        let users = FileUsers { user_index: UserIndex::new([anna]).unwrap().into(), people: people.into() };
         let records = Records::join(Arc::new(MemoryStore::new()), "node1").await.unwrap();
         let read = FileRead::AtStart { modified_ms: None };
         let list = UserList::open(records, &Config::default(), "node1".to_owned(), false, users, read).await;

@@ -7,7 +7,7 @@ use lyncpin_node::actor::record;
 use lyncpin_node::store::Loaded;
 use lyncpin_node::trace::{Filter, Tracing, LineKind};
 use lyncpin_proto::id::SessionId;
-use lyncpin_proto::machine::directory::{Directory, address_of_record};
+use lyncpin_proto::machine::directory::{UserIndex, address_of_record};
 
 use super::NodeBackend;
 use super::session_summary::{SessionSummary, session_summaries};
@@ -22,7 +22,7 @@ pub(super) fn follow(backend: &dyn Backend, mut request: TraceRequest) -> Result
         request.who = sip;
     }
     let who = request.who.trim();
-    let whom = found(&node.rules.load().directory, who).ok_or_else(|| Refusal::UnknownUser { who: who.to_owned() })?;
+    let whom = found(&node.session_config.load().user_index, who).ok_or_else(|| Refusal::UnknownUser { who: who.to_owned() })?;
     let mut served_by = Vec::new();
     for Loaded { key, value: SessionSummary { appearance, .. }, owner, .. } in session_summaries(&node.records) {
         if whom.has(&appearance.sip, &appearance.device) {
@@ -46,7 +46,7 @@ pub(super) fn follow(backend: &dyn Backend, mut request: TraceRequest) -> Result
 }
 
 /// A full SIP address is traced even if it is not in the user list: the trace then shows why the user is refused.
-fn found(user_list: &Directory, who: &str) -> Option<Filter> {
+fn found(user_list: &UserIndex, who: &str) -> Option<Filter> {
     let is_uri = who.get(..4).is_some_and(|scheme| scheme.eq_ignore_ascii_case("tel:"));
     if !is_uri && address_of_record(who).is_some() {
         let devices = user_list.appearances_of(who).map(|entry| entry.device.to_owned());
@@ -77,7 +77,7 @@ mod tests {
 
     use super::*;
 
-    fn user_list() -> Directory {
+    fn user_list() -> UserIndex {
         let entry = |sip: &str, line: &str, device: &str| Appearance {
             sip: sip.into(),
             line: line.into(),
@@ -86,7 +86,7 @@ mod tests {
             licensed: true,
             system: None,
         };
-        Directory::new([
+        UserIndex::new([
             entry("sip:alice@contoso.com", "tel:+14255550101;ext=5101", "5101"),
             entry("sip:bob@contoso.com", "tel:+14255550102;ext=5102", "SEP5102"),
             entry("sip:boss@contoso.com", "tel:+14255550102;ext=5102", "SEP5102"),

@@ -9,7 +9,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
-use lyncpin_admin::feature::rules::rules;
+use lyncpin_admin::feature::rules::session_config;
 use lyncpin_node::actor::flow::connection;
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::node::gates::QueuedCommands;
@@ -79,9 +79,9 @@ impl Pair {
         let store = Arc::new(MemoryStore::new());
         let cluster = Arc::<Cluster>::default();
         let records = Records::join(store.clone(), "node1").await.unwrap();
-        let rules = Arc::new(rules(&Config::default(), Arc::default(), Default::default(), 5060));
+        let config = Arc::new(session_config(&Config::default(), Arc::default(), Default::default(), 5060));
         let links = Links::new([("cm1".to_owned(), None)]).unwrap();
-        let alone = Node::new(rules, Clock::start(), records, links, Arc::new(|_| Box::pin(pending())));
+        let alone = Node::new(config, Clock::start(), records, links, Arc::new(|_| Box::pin(pending())));
         let node = Arc::new(Node { peers: Some(cluster.clone()), ..alone });
         Self { node, cluster, other: Records::join(store, "node2").await.unwrap() }
     }

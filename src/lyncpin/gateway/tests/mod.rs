@@ -12,7 +12,7 @@ use std::time::Duration;
 use lyncpin_lab::ports::free_address;
 use lyncpin_node::actor::worker_threads::block_on;
 use lyncpin_proto::config::{Lines, check};
-use lyncpin_users::files::DirectoryWatch;
+use lyncpin_users::files::UsersFileWatch;
 use tempfile::TempDir;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
@@ -33,7 +33,7 @@ async fn start() -> (Gateway, TempDir) {
         free_address().unwrap(),
     );
     let config = check(&text).unwrap();
-    let (users_file, _) = DirectoryWatch::open(&config, &Lines::default()).unwrap();
+    let (users_file, _) = UsersFileWatch::open(&config, &Lines::default()).unwrap();
     (Gateway::start(config, Arc::new(users_file), Options::default()).await.unwrap(), folder)
 }
 

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::future::join_all;
-use lyncpin_proto::id::{Moment, SessionId};
+use lyncpin_proto::id::{Timestamp, SessionId};
 use lyncpin_proto::machine::alone::{Evidence, may_recall};
 use lyncpin_proto::machine::effect::NextHop;
 use lyncpin_proto::machine::session::Session;
@@ -42,11 +42,11 @@ struct Bye {
 /// `former`: the sessions from before this time alone. Returns when each has got its BYE.
 pub(super) async fn run(node: &Arc<Node>, former: Vec<Record>, is_needed_for_quorum: bool) {
     until_certain(node, is_needed_for_quorum).await;
-    let rules = node.rules.load_full();
+    let config = node.session_config.load_full();
     let writing = runtime::run_blocking(move || {
         let mut by_hop: BTreeMap<_, Vec<Bye>> = BTreeMap::new();
         for mut session in former.iter().filter_map(client_session) {
-            let (message, NextHop { host, port, secure }) = session.bye_from_copy(&rules);
+            let (message, NextHop { host, port, secure }) = session.bye_from_copy(&config);
             let bye = Bye { endpoint: endpoint_key(&session), session: session.id, message: message.to_bytes() };
             by_hop.entry((host, port, secure)).or_default().push(bye);
         }
@@ -110,7 +110,7 @@ async fn send(node: &Arc<Node>, hop: NextHop, byes: Vec<Bye>, pace: Duration) {
         }
     });
     for Bye { session, endpoint, message } in byes {
-        let successor = |endpoint: &String| node.routes.older_at_endpoint(endpoint, &session, Moment(u64::MAX));
+        let successor = |endpoint: &String| node.routes.older_at_endpoint(endpoint, &session, Timestamp(u64::MAX));
         while endpoint.as_ref().and_then(successor).is_none() {
             if node.flows.to_hop(&hop).is_some_and(|flow| node.flows.send(flow, message.clone())) {
                 sleep(pace).await;

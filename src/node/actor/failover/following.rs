@@ -91,7 +91,7 @@ impl<'a> SessionPhone<'a> {
         let Some(link) = replacement.or(node.links.by_name(&outline.link)) else { return Err(Following::Pending) };
         Ok(Self {
             link,
-            device: node.rules.load().device_id(&outline.appearance),
+            device: node.session_config.load().device_id(&outline.appearance),
             is_refused: outline.monitor_refusal.is_some_and(|failure| !failure.means_busy()),
         })
     }

@@ -67,7 +67,7 @@ impl Outline {
             return None;
         }
         let link = node.links.position(&self.link)?;
-        Some(self.phone_at(link, session, node.rules.load().device_id(&self.appearance).into()))
+        Some(self.phone_at(link, session, node.session_config.load().device_id(&self.appearance).into()))
     }
 
     pub(super) fn phone_at(&self, link: usize, session: &SessionId, device: Arc<str>) -> Phone {

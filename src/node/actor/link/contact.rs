@@ -2,7 +2,7 @@
 //! [`LinkCheck`]s.
 
 use actix::prelude::*;
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::handover::is_silent;
 use lyncpin_proto::machine::link::{DownReason, Effect, Input, Link};
 
@@ -19,7 +19,7 @@ impl LinkActor {
         }
     }
 
-    fn probe(&mut self, decide: fn(&mut Link, Moment) -> Option<Effect>, ctx: &mut Context<Self>) {
+    fn probe(&mut self, decide: fn(&mut Link, Timestamp) -> Option<Effect>, ctx: &mut Context<Self>) {
         let now = self.clock.now();
         let Some(heartbeat) = decide(&mut self.machine, now) else { return };
         for input in self.execute(heartbeat, now, ctx) {

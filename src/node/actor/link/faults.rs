@@ -3,7 +3,7 @@
 use lyncpin_cti::LinkFailed;
 use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::csta::{Failure, Outcome};
-use lyncpin_proto::id::{Moment, SessionId};
+use lyncpin_proto::id::{Timestamp, SessionId};
 use lyncpin_proto::machine::session::SILENCE_RETRY_MS;
 
 use super::LinkActor;
@@ -21,7 +21,7 @@ const SNAPSHOT_REFUSED_MS: u64 = 70_000;
 pub(super) struct Faults {
     of_driver: Vec<Alert>,
     /// Each ends at its time, unless it is reported again.
-    of_link: Vec<(Alert, Moment)>,
+    of_link: Vec<(Alert, Timestamp)>,
     /// The last session whose snapshot was refused. The snapshots of other phones do not end that fault.
     refused_snapshot: Option<SessionId>,
 }
@@ -63,7 +63,7 @@ impl LinkActor {
     }
 
     /// A phone system can answer heartbeats at once, and every session's MonitorStart too late.
-    pub(super) fn judge_monitor_start(&mut self, result: &Result<Outcome, LinkFailed>, now: Moment) {
+    pub(super) fn judge_monitor_start(&mut self, result: &Result<Outcome, LinkFailed>, now: Timestamp) {
         let kind = AlertKind::MonitorsUnanswered;
         match result {
             Err(LinkFailed::TimedOut) => {
@@ -80,7 +80,7 @@ impl LinkActor {
 
     /// A phone system that lacks the service is no fault, because the session then asks for each known call.
     /// Neither is a phone that is unplugged.
-    pub(super) fn judge_snapshot(&mut self, session: &SessionId, outcome: &Outcome, now: Moment) {
+    pub(super) fn judge_snapshot(&mut self, session: &SessionId, outcome: &Outcome, now: Timestamp) {
         let kind = AlertKind::SnapshotsRefused;
         let harmless = [Failure::service_not_supported(), Failure::device_out_of_service()];
         match outcome {
@@ -97,7 +97,7 @@ impl LinkActor {
         }
     }
 
-    fn report_fault(&mut self, fault: Alert, until: Moment) {
+    fn report_fault(&mut self, fault: Alert, until: Timestamp) {
         if let Some((_, ends_at)) = self.faults.of_link.iter_mut().find(|(known, _)| known.id == fault.id) {
             *ends_at = until;
             return;
@@ -107,7 +107,7 @@ impl LinkActor {
         self.publish_faults();
     }
 
-    pub(super) fn end_faults(&mut self, has_ended: impl Fn(&Alert, Moment) -> bool) {
+    pub(super) fn end_faults(&mut self, has_ended: impl Fn(&Alert, Timestamp) -> bool) {
         let before = self.faults.of_link.len();
         self.faults.of_link.retain(|(fault, ends_at)| !has_ended(fault, *ends_at));
         if self.faults.of_link.len() < before {

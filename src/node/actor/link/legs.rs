@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use lyncpin_proto::config::Cti;
 use lyncpin_proto::csta::{Event, Outcome, Service};
-use lyncpin_proto::id::{Moment, SessionId};
+use lyncpin_proto::id::{Timestamp, SessionId};
 use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::machine::link::InvokeId;
 use lyncpin_proto::machine::monitored_call::{LegReport, Observer, PhoneTracker};
@@ -56,7 +56,7 @@ pub(super) struct Legs {
     trackers: BTreeMap<Arc<str>, PhoneTracker>,
     /// The phone of each request that a tracker waits for.
     requests: BTreeMap<InvokeId, Arc<str>>,
-    sweep_at: Moment,
+    sweep_at: Timestamp,
 }
 
 impl Legs {
@@ -69,14 +69,14 @@ impl Legs {
             serial: 0,
             trackers: BTreeMap::new(),
             requests: BTreeMap::new(),
-            sweep_at: Moment::default(),
+            sweep_at: Timestamp::default(),
         }
     }
 
-    pub fn event(&mut self, event: Event, phones: &Phones, now: Moment) {
+    pub fn event(&mut self, event: Event, phones: &Phones, now: Timestamp) {
         let Some(device) = phones.device_of_monitor(&event.xref) else { return };
         let tracker = self.trackers.entry(device.clone()).or_insert_with(|| PhoneTracker::new(&device));
-        tracker.event(event.body, self.node.rules.load().numbers(&self.link.name), now);
+        tracker.event(event.body, self.node.session_config.load().numbers(&self.link.name), now);
         self.report(&device, phones, now);
     }
 
@@ -95,14 +95,14 @@ impl Legs {
     }
 
     /// `outcome`: `None` if there is no answer.
-    pub fn answered(&mut self, invoke_id: InvokeId, outcome: Option<&Outcome>, phones: &Phones, now: Moment) {
+    pub fn answered(&mut self, invoke_id: InvokeId, outcome: Option<&Outcome>, phones: &Phones, now: Timestamp) {
         let Some(device) = self.requests.remove(&invoke_id) else { return };
         let Some(tracker) = self.trackers.get_mut(&device) else { return };
-        tracker.answered(invoke_id, outcome, self.node.rules.load().numbers(&self.link.name), now);
+        tracker.answered(invoke_id, outcome, self.node.session_config.load().numbers(&self.link.name), now);
         self.report(&device, phones, now);
     }
 
-    pub fn release_unmonitored(&mut self, phones: &Phones, now: Moment) {
+    pub fn release_unmonitored(&mut self, phones: &Phones, now: Timestamp) {
         if now < self.sweep_at {
             return;
         }
@@ -120,7 +120,7 @@ impl Legs {
         }
     }
 
-    fn report(&mut self, device: &str, phones: &Phones, now: Moment) {
+    fn report(&mut self, device: &str, phones: &Phones, now: Timestamp) {
         let Some(tracker) = self.trackers.get_mut(device) else { return };
         let legs = tracker.take_changes(&mut self.serial);
         if tracker.is_idle() {
@@ -145,9 +145,9 @@ impl Legs {
     }
 
     /// A report without its leg.
-    fn report_of_phone(&self, device: &str, phones: &Phones, now: Moment) -> LegReport {
-        let rules = self.node.rules.load();
-        let numbers = rules.numbers(&self.link.name);
+    fn report_of_phone(&self, device: &str, phones: &Phones, now: Timestamp) -> LegReport {
+        let config = self.node.session_config.load();
+        let numbers = config.numbers(&self.link.name);
         let mut history_users = Vec::new();
         let (phone, users) = if let Some(owners) = owners(&self.node, numbers, device, self.is_watched) {
             owners

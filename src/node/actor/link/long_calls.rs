@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeSet, HashMap};
 
-use lyncpin_proto::id::{Moment, SessionId};
+use lyncpin_proto::id::{Timestamp, SessionId};
 
 const CHECK_AFTER_MS: u64 = 55_000;
 const ROUND_MS: u64 = 1_000;
@@ -12,13 +12,13 @@ const ROUNDS_MAX: usize = 55;
 /// The time of the next snapshot, for each session that is in a call.
 #[derive(Debug, Default)]
 pub(super) struct LongCalls {
-    due_at: HashMap<SessionId, Moment>,
-    in_order: BTreeSet<(Moment, SessionId)>,
-    next_round: Moment,
+    due_at: HashMap<SessionId, Timestamp>,
+    in_order: BTreeSet<(Timestamp, SessionId)>,
+    next_round: Timestamp,
 }
 
 impl LongCalls {
-    pub fn note(&mut self, session: &SessionId, has_calls: bool, now: Moment) {
+    pub fn note(&mut self, session: &SessionId, has_calls: bool, now: Timestamp) {
         if let Some(at) = self.due_at.remove(session) {
             self.in_order.remove(&(at, session.clone()));
         }
@@ -29,12 +29,12 @@ impl LongCalls {
         }
     }
 
-    pub fn deadline(&self) -> Option<Moment> {
+    pub fn deadline(&self) -> Option<Timestamp> {
         self.in_order.first().map(|(at, _)| self.next_round.max(*at))
     }
 
     /// The sessions that take their snapshot now.
-    pub fn take_due(&mut self, now: Moment) -> Vec<SessionId> {
+    pub fn take_due(&mut self, now: Timestamp) -> Vec<SessionId> {
         if self.deadline().is_none_or(|at| now < at) {
             return Vec::new();
         }
@@ -63,14 +63,14 @@ mod tests {
     fn calls_that_began_together_are_checked_a_few_at_a_time_within_two_minutes() {
         let sessions = BTreeSet::from_iter((0..1_100).map(|n| SessionId::new(format!("s{n}"))));
         let (mut calls, mut checked) = (LongCalls::default(), BTreeSet::new());
-        sessions.iter().for_each(|session| calls.note(session, true, Moment(0)));
+        sessions.iter().for_each(|session| calls.note(session, true, Timestamp(0)));
         while let Some(now) = calls.deadline().filter(|at| at.0 < 115_000) {
             let due = calls.take_due(now);
             assert_eq!((due.len(), calls.take_due(now).len()), (20, 0));
             checked.extend(due);
         }
         assert_eq!(checked, sessions);
-        sessions.iter().for_each(|session| calls.note(session, false, Moment(115_000)));
+        sessions.iter().for_each(|session| calls.note(session, false, Timestamp(115_000)));
         assert_eq!(calls.deadline(), None);
     }
 }

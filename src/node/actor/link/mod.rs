@@ -44,7 +44,7 @@ use lyncpin_cti::{Connector, Driver, LinkFailed};
 use lyncpin_proto::alert::Alert;
 use lyncpin_proto::config::{Cti, Secret};
 use lyncpin_proto::csta::Event;
-use lyncpin_proto::id::{Moment, SessionId};
+use lyncpin_proto::id::{Timestamp, SessionId};
 use lyncpin_proto::machine::dial_plan::Origin;
 use lyncpin_proto::machine::link::{DownReason, Effect, Input, Link, LinkRequest, LinkState, LinkTiming, InvokeId};
 use lyncpin_proto::machine::party::Party;
@@ -101,14 +101,14 @@ pub struct LinkActor {
     /// The sessions whose mailboxes were full. Their messages are tried again after [`FLUSH_MS`].
     stuck: BTreeSet<SessionId>,
     flush_armed: bool,
-    wake: Option<(Moment, SpawnHandle)>,
+    wake: Option<(Timestamp, SpawnHandle)>,
     state: watch::Sender<LinkState>,
     stray_events: u64,
     missed_events: u64,
     times_up: Arc<AtomicU64>,
     tap: Arc<Tap>,
     /// While the link is recorded: when to ask the Cisco connector for its library's events again.
-    library_due: Moment,
+    library_due: Timestamp,
     may_act: Arc<dyn Fn() -> bool + Send + Sync>,
     queued: QueuedCommands,
     /// Texts of decoding errors, each logged once.
@@ -123,8 +123,8 @@ pub struct LinkActor {
     on_caller: Box<dyn Fn(Party<'_>) + Send>,
     on_calls: OnCalls,
     /// Called with the time of the server's last answer, if the link goes down.
-    on_loss: Box<dyn Fn(Moment) + Send>,
-    received_at: Moment,
+    on_loss: Box<dyn Fn(Timestamp) + Send>,
+    received_at: Timestamp,
     /// `None`: the site records no calls, or the driver reports whole ones.
     legs: Option<Legs>,
     on_sent: OnSent,
@@ -170,7 +170,7 @@ impl LinkActor {
             missed_events: 0,
             times_up: Arc::default(),
             tap: Arc::new(Tap::new(0, None)),
-            library_due: Moment::default(),
+            library_due: Timestamp::default(),
             may_act: Arc::new(|| true),
             queued: QueuedCommands::default(),
             unreadable: HashSet::new(),
@@ -182,7 +182,7 @@ impl LinkActor {
             on_faults: Box::new(drop),
             on_calls: Box::new(|_, _| {}),
             on_loss: Box::new(drop),
-            received_at: Moment::default(),
+            received_at: Timestamp::default(),
             legs: None,
             on_phones: Arc::new(|_, _| {}),
             on_sent: Box::new(|_, _| {}),
@@ -234,7 +234,7 @@ impl LinkActor {
     }
 
     /// Executes an effect. Returns the inputs that result for the machine.
-    fn execute(&mut self, effect: Effect, now: Moment, ctx: &mut Context<Self>) -> Vec<Input> {
+    fn execute(&mut self, effect: Effect, now: Timestamp, ctx: &mut Context<Self>) -> Vec<Input> {
         match effect {
             Effect::Connect { generation } => {
                 tracing::debug!(link = %self.config.name, generation, "connecting");
@@ -275,7 +275,7 @@ impl LinkActor {
     }
 
     /// If a request cannot be written, no answer follows. The machine's deadlines handle that.
-    fn send_own(&mut self, request: LinkRequest, now: Moment) -> Vec<Input> {
+    fn send_own(&mut self, request: LinkRequest, now: Timestamp) -> Vec<Input> {
         if !self.can_write() {
             return Vec::new();
         }
@@ -288,7 +288,7 @@ impl LinkActor {
         }
     }
 
-    fn report(&mut self, event: Event, now: Moment) {
+    fn report(&mut self, event: Event, now: Timestamp) {
         let is_stray = !self.phones.report(&event, now);
         self.stray_events += u64::from(is_stray);
         if let Some(caller) = ringing_caller(&event.body) {

@@ -8,7 +8,7 @@
 use std::collections::BTreeMap;
 
 use lyncpin_proto::config::Cti;
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::link::InvokeId;
 
 use super::phones::Priority;
@@ -57,7 +57,7 @@ pub struct Sent {
     invoke_id: InvokeId,
     priority: Priority,
     service: &'static str,
-    at: Moment,
+    at: Timestamp,
 }
 
 /// The open requests of one urgency, and their limit.
@@ -66,16 +66,16 @@ struct Window {
     tuning: &'static Tuning,
     size: u64,
     /// With the time at which each is overdue.
-    open: BTreeMap<InvokeId, Moment>,
-    used_at: Moment,
+    open: BTreeMap<InvokeId, Timestamp>,
+    used_at: Timestamp,
     /// No request is overdue before this time, because the phone system is still answering them in order.
-    in_order_until: Moment,
+    in_order_until: Timestamp,
     /// The last delay beyond the base, and the mean difference between two in a row (RFC 3550 §6.4.1).
     excess_ms: u64,
     jitter_ms: u64,
     round: Round,
     /// Since when the smallest window misses its target.
-    congested_since: Option<Moment>,
+    congested_since: Option<Timestamp>,
 }
 
 /// The requests that were sent since the window's size was last decided.
@@ -111,7 +111,7 @@ impl Pace {
     }
 
     /// Until when a request must wait, unless an answer arrives. `None`: it may be sent now.
-    pub fn wait_until(&mut self, priority: Priority, now: Moment) -> Option<Moment> {
+    pub fn wait_until(&mut self, priority: Priority, now: Timestamp) -> Option<Timestamp> {
         let window = self.window(priority);
         while window.next_overdue().is_some_and(|at| at <= now) {
             window.open.pop_first();
@@ -129,7 +129,7 @@ impl Pace {
         if must_yield && now < pause_ends { Some(pause_ends) } else { None }
     }
 
-    pub fn sent(&mut self, invoke_id: InvokeId, priority: Priority, service: &'static str, now: Moment) -> Sent {
+    pub fn sent(&mut self, invoke_id: InvokeId, priority: Priority, service: &'static str, now: Timestamp) -> Sent {
         let base_ms = self.base_ms.get(service).copied().unwrap_or(0);
         let size_max = self.size_max;
         let window = self.window(priority);
@@ -143,7 +143,7 @@ impl Pace {
     }
 
     /// `is_done`: the phone system has carried the service out. The delay of a failure says nothing.
-    pub fn completed(&mut self, sent: Sent, is_done: bool, now: Moment) {
+    pub fn completed(&mut self, sent: Sent, is_done: bool, now: Timestamp) {
         self.window(sent.priority).close(sent.invoke_id, now);
         if !is_done {
             return;
@@ -174,8 +174,8 @@ impl Window {
             tuning,
             size: tuning.size_first.min(size_max),
             open: BTreeMap::new(),
-            used_at: Moment::default(),
-            in_order_until: Moment::default(),
+            used_at: Timestamp::default(),
+            in_order_until: Timestamp::default(),
             excess_ms: 0,
             jitter_ms: 0,
             round: Round::default(),
@@ -183,12 +183,12 @@ impl Window {
         }
     }
 
-    fn next_overdue(&self) -> Option<Moment> {
+    fn next_overdue(&self) -> Option<Timestamp> {
         let (_, overdue_at) = self.open.first_key_value()?;
         Some(self.in_order_until.max(*overdue_at))
     }
 
-    fn close(&mut self, invoke_id: InvokeId, now: Moment) {
+    fn close(&mut self, invoke_id: InvokeId, now: Timestamp) {
         if self.open.keys().next() == Some(&invoke_id) {
             self.in_order_until = now.after_ms(OVERDUE_MS);
         }
@@ -217,7 +217,7 @@ impl Window {
         if self.round.answers < length { None } else { self.round.queued_ms }
     }
 
-    fn resize(&mut self, base_ms: u64, queued_ms: u64, size_max: u64, now: Moment) {
+    fn resize(&mut self, base_ms: u64, queued_ms: u64, size_max: u64, now: Timestamp) {
         let Tuning { target_ms, size_min, .. } = *self.tuning;
         // Only a window that has held requests back needs to grow.
         let was_full = std::mem::take(&mut self.round).was_full;
@@ -277,7 +277,7 @@ mod tests {
             let (mut answered, mut wait_ms) = ([0; 2], 0);
             for _ in 0..seconds * 1_000 {
                 self.now += 1;
-                let now = Moment(self.now);
+                let now = Timestamp(self.now);
                 while self.answers.keys().next().is_some_and(|(at, _)| *at <= self.now) {
                     let (_, (node, sent)) = self.answers.pop_first().unwrap();
                     self.nodes[node].completed(sent, true, now);
@@ -354,9 +354,9 @@ mod tests {
     #[test]
     fn unanswered_requests_delay_others_briefly_and_a_command_not_at_all() {
         let mut pace = Pace::new(&Cti { recovery_window: 1, ..Cti::default() });
-        pace.sent(InvokeId(1), Priority::Calls, "MonitorStart", Moment(0));
-        assert_eq!(pace.wait_until(Priority::Command, Moment(1)), None);
-        assert_eq!(pace.wait_until(Priority::Calls, Moment(1)), Some(Moment(OVERDUE_MS)));
-        assert_eq!(pace.wait_until(Priority::Calls, Moment(OVERDUE_MS)), None);
+        pace.sent(InvokeId(1), Priority::Calls, "MonitorStart", Timestamp(0));
+        assert_eq!(pace.wait_until(Priority::Command, Timestamp(1)), None);
+        assert_eq!(pace.wait_until(Priority::Calls, Timestamp(1)), Some(Timestamp(OVERDUE_MS)));
+        assert_eq!(pace.wait_until(Priority::Calls, Timestamp(OVERDUE_MS)), None);
     }
 }

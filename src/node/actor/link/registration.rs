@@ -33,7 +33,7 @@ impl LinkActor {
         self.attach_setting_changes(node, &entry);
         let is_ambiguous = {
             let (node, entry) = (node.clone(), entry.clone());
-            Arc::new(move |device: &str| node.rules.load().numbers(&entry.name).depends_on_origin(device))
+            Arc::new(move |device: &str| node.session_config.load().numbers(&entry.name).depends_on_origin(device))
         };
         self.driver.mark_parties(is_ambiguous);
         if self.config.address.system == PhoneSystem::Asterisk {

@@ -4,7 +4,7 @@ use actix::prelude::*;
 use lyncpin_cti::{LinkFailed, RequestId, dmcc};
 use lyncpin_proto::config::PhoneSystem;
 use lyncpin_proto::csta::{Outcome, Service};
-use lyncpin_proto::id::{Moment, SessionId};
+use lyncpin_proto::id::{Timestamp, SessionId};
 use lyncpin_proto::machine::link::{Input, LinkState, ServiceKind, InvokeId};
 
 use super::pace::Sent;
@@ -74,7 +74,7 @@ impl LinkActor {
     }
 
     /// Sends queued requests as far as the pace allows. Returns when to continue, unless an answer arrives earlier.
-    pub(super) fn send_queued(&mut self, ctx: &mut Context<Self>) -> Option<Moment> {
+    pub(super) fn send_queued(&mut self, ctx: &mut Context<Self>) -> Option<Timestamp> {
         while self.machine.state() == LinkState::Up {
             let priority = self.phones.next_priority()?;
             let now = self.clock.now();
@@ -101,7 +101,7 @@ impl LinkActor {
         None
     }
 
-    pub(super) fn send(&mut self, invoke_id: InvokeId, now: Moment) -> Vec<Input> {
+    pub(super) fn send(&mut self, invoke_id: InvokeId, now: Timestamp) -> Vec<Input> {
         let service = self.pending.get_mut(&invoke_id).and_then(|pending| pending.service.take());
         let service = match service {
             Some(service) if self.can_write() && self.may_serve(invoke_id) => service,
@@ -129,7 +129,7 @@ impl LinkActor {
 
     /// Abandons a service that has timed out. A MonitorStart stays open, because only its answer shows which monitor
     /// must be stopped. At a contact centre it is abandoned too, because it would log the user on.
-    fn give_up(&mut self, invoke_id: InvokeId, subject: Subject, now: Moment) {
+    fn give_up(&mut self, invoke_id: InvokeId, subject: Subject, now: Timestamp) {
         if subject != Subject::Monitor || self.config.address.system.facts().is_contact_centre {
             return self.driver.abandon(invoke_id, now);
         }
@@ -150,7 +150,7 @@ impl LinkActor {
         }
     }
 
-    pub(super) fn complete(&mut self, invoke_id: InvokeId, result: Result<Outcome, LinkFailed>, now: Moment) {
+    pub(super) fn complete(&mut self, invoke_id: InvokeId, result: Result<Outcome, LinkFailed>, now: Timestamp) {
         let Some(pending) = self.pending.remove(&invoke_id) else { return };
         if result == Err(LinkFailed::TimedOut) {
             self.give_up(invoke_id, pending.subject, now);
@@ -179,7 +179,7 @@ impl LinkActor {
         }
     }
 
-    fn judge(&mut self, session: &SessionId, subject: Subject, result: &Result<Outcome, LinkFailed>, now: Moment) {
+    fn judge(&mut self, session: &SessionId, subject: Subject, result: &Result<Outcome, LinkFailed>, now: Timestamp) {
         match (subject, result) {
             (Subject::Monitor, _) => self.judge_monitor_start(result, now),
             (Subject::Snapshot, Ok(outcome)) => self.judge_snapshot(session, outcome, now),

@@ -6,7 +6,7 @@ use std::collections::{HashMap, HashSet, VecDeque};
 use std::sync::Arc;
 
 use actix::Recipient;
-use lyncpin_proto::id::{Moment, SessionId};
+use lyncpin_proto::id::{Timestamp, SessionId};
 use lyncpin_proto::machine::server_choice::Presence;
 
 use super::inbox::{Delivery, Inbox};
@@ -136,7 +136,7 @@ impl LinkActor {
         }
     }
 
-    pub(super) fn notify_down(&mut self, now: Moment) {
+    pub(super) fn notify_down(&mut self, now: Timestamp) {
         self.sessions.to_notify.clear();
         for session in self.sessions.in_order(|_, bound| bound.is_notified_up) {
             if let Some(bound) = self.sessions.of_mut(&session) {

@@ -15,7 +15,7 @@ use actix::prelude::*;
 use futures_util::FutureExt;
 use lyncpin_cti::SettingChange;
 use lyncpin_proto::csta::{Outcome, Service};
-use lyncpin_proto::id::{Moment, SessionId};
+use lyncpin_proto::id::{Timestamp, SessionId};
 use lyncpin_proto::machine::link::{LinkState, InvokeId};
 use tokio::sync::{oneshot, watch};
 use tokio::time::{sleep, timeout};
@@ -121,7 +121,7 @@ struct Copier<'a> {
     node: &'a Node,
     entry: &'a LinkEntry,
     link: &'a Recipient<CopierRequest>,
-    up_since: Moment,
+    up_since: Timestamp,
     /// The settings that the server has received, but may not have on its disk yet. By the key of the record.
     given: BTreeMap<Arc<str>, Given>,
 }
@@ -129,7 +129,7 @@ struct Copier<'a> {
 struct Given {
     open: OpenChange,
     /// Since when the server has the change. `None`: it has not answered.
-    since: Option<Moment>,
+    since: Option<Timestamp>,
     /// This copier has written the setting, which may have overtaken a person's change at this server.
     is_written: bool,
 }

@@ -4,7 +4,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use actix::prelude::*;
-use lyncpin_proto::id::{Moment, SessionId};
+use lyncpin_proto::id::{Timestamp, SessionId};
 use lyncpin_proto::machine::link::{Input, Jitter};
 
 use super::inbox::Delivery;
@@ -53,7 +53,7 @@ impl LinkActor {
     }
 
     /// Without a connection a driver has no deadline.
-    fn driver_deadline(&self) -> Option<Moment> {
+    fn driver_deadline(&self) -> Option<Timestamp> {
         if !self.machine.is_current(self.machine.generation()) {
             return None;
         }
@@ -62,7 +62,7 @@ impl LinkActor {
 
     /// Arms the timer for the earliest deadline. An earlier timer stays armed, because one needless wake-up costs less
     /// than moving the timer with every message.
-    fn arm_wake(&mut self, send_at: Option<Moment>, ctx: &mut Context<Self>) {
+    fn arm_wake(&mut self, send_at: Option<Timestamp>, ctx: &mut Context<Self>) {
         let deadlines = [
             self.machine.deadline(),
             send_at,

@@ -37,8 +37,8 @@ pub(super) fn deliver(node: &Node, link: &LinkEntry, phones: &Phones, news: Call
         CallNews::FrontDesk(desk) => desks::show(node, link, desk),
         CallNews::Changed(change) => {
             link.ringing.follow(&change);
-            let rules = node.rules.load();
-            let numbers = rules.numbers(&link.name);
+            let config = node.session_config.load();
+            let numbers = config.numbers(&link.name);
             let call = &change.call;
             let calling_phone = calling_phone(call, numbers);
             let origin = match calling_phone {
@@ -70,7 +70,7 @@ fn calling_phone<'c>(call: &'c WholeCall, numbers: Numbers<'_>) -> Option<&'c st
     if extension.is_empty() {
         return None;
     }
-    let is_listed = numbers.directory.device_of_number(&numbers.shown(extension), numbers.system).is_some();
+    let is_listed = numbers.user_index.device_of_number(&numbers.shown(extension), numbers.system).is_some();
     if is_colleague(extension, numbers) && (is_listed || endpoint.ends_with(extension)) {
         return Some(extension);
     }
@@ -80,7 +80,7 @@ fn calling_phone<'c>(call: &'c WholeCall, numbers: Numbers<'_>) -> Option<&'c st
 /// Whether this is a listed device, or has the length of the site's extensions.
 fn is_colleague(device: &str, numbers: Numbers<'_>) -> bool {
     let is_extension = device.bytes().all(|byte| byte.is_ascii_digit()) && numbers.plan.is_extension(device);
-    is_extension || numbers.directory.line_of_device(device, numbers.system).is_some()
+    is_extension || numbers.user_index.line_of_device(device, numbers.system).is_some()
 }
 
 /// A phone and the users who get its calls. `None`: it is an outside line, or its calls are not recorded.
@@ -93,8 +93,8 @@ pub(super) fn owners(
     let is_meant = |phone: &Appearance| {
         phone.system.as_deref() == numbers.system && is_same_device(&phone.device_in_partition(), device)
     };
-    for entry in numbers.directory.entries_of_device(device, numbers.system) {
-        for phone in own_phones(numbers.directory, entry.sip, choice(&node.records, entry.sip).as_ref()) {
+    for entry in numbers.user_index.entries_of_device(device, numbers.system) {
+        for phone in own_phones(numbers.user_index, entry.sip, choice(&node.records, entry.sip).as_ref()) {
             if !is_meant(&phone) {
                 continue;
             }
@@ -357,7 +357,7 @@ impl Entries<'_> {
     }
 
     fn device_at(&self, line: &str) -> Option<&str> {
-        self.numbers.directory.device_of_number(line, self.numbers.system)
+        self.numbers.user_index.device_of_number(line, self.numbers.system)
     }
 
     fn owners(&self, device: &str) -> Option<(Appearance, Vec<String>)> {
@@ -366,9 +366,9 @@ impl Entries<'_> {
 
     /// The phone with this name, if a client controls it.
     fn with_client(&self, device: &str) -> Option<Appearance> {
-        let rules = self.node.rules.load();
-        let mut entries = self.numbers.directory.entries_of_device(device, self.numbers.system);
-        let session = entries.find_map(|entry| client_session(self.node, self.phones, &rules.device_id(&entry.into())));
+        let config = self.node.session_config.load();
+        let mut entries = self.numbers.user_index.entries_of_device(device, self.numbers.system);
+        let session = entries.find_map(|entry| client_session(self.node, self.phones, &config.device_id(&entry.into())));
         Some(session?.appearance)
     }
 
@@ -440,7 +440,7 @@ impl Entries<'_> {
     }
 
     fn is_phone(&self, device: &str) -> bool {
-        self.numbers.directory.line_of_device(device, self.numbers.system).is_some()
+        self.numbers.user_index.line_of_device(device, self.numbers.system).is_some()
     }
 
     /// `by`: a device, or the digits that a trunk has got. Those have no outside line, unless the route has kept it.

@@ -32,7 +32,7 @@ pub fn are_separate(node: &Node, system: Option<&str>) -> bool {
 /// only the phone's own one is returned.
 pub fn of_phone<'a>(node: &'a Node, phone: &Appearance) -> Vec<Desk<'a>> {
     let system = phone.system.as_deref();
-    let device = node.rules.load().device_id(phone);
+    let device = node.session_config.load().device_id(phone);
     let Some(links) = node.links.system(system) else { return Vec::new() };
     let Some(own) = phone_links::link_of_device(node, system, &device) else { return Vec::new() };
     let are_separate = are_separate(node, system);

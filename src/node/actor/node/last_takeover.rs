@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use parking_lot::Mutex;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Takeover {
     /// When it ended.
-    pub at: Moment,
+    pub at: Timestamp,
     /// True: an administrator requested it. False: the other node failed.
     pub is_planned: bool,
     pub from: Option<String>,

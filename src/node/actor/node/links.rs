@@ -8,7 +8,7 @@ use actix::Recipient;
 use arc_swap::{ArcSwap, ArcSwapOption};
 use lyncpin_proto::config::LINKS_MAX;
 use lyncpin_proto::csta::Features;
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::handover::{Handover, Reach, Track};
 use lyncpin_proto::machine::link::Contact;
 use lyncpin_proto::machine::server_choice::LinkHealth;
@@ -74,7 +74,7 @@ pub struct LinkEntry {
     table: ArcSwapOption<TableMail>,
     is_up: AtomicBool,
     /// When it last went down.
-    pub(crate) lost_at: Mutex<Option<Moment>>,
+    pub(crate) lost_at: Mutex<Option<Timestamp>>,
     contact: Mutex<Option<Contact>>,
     /// `None`: the link has not been observed yet.
     track: Mutex<Option<Track>>,
@@ -154,7 +154,7 @@ impl LinkEntry {
 
     /// Whether a session that has lost this link can expect it back at a backup server. A session may learn of the
     /// loss before this entry does, so a link that is up counts too.
-    fn awaits_backup(&self, now: Moment) -> bool {
+    fn awaits_backup(&self, now: Timestamp) -> bool {
         if !self.table.load().as_ref().is_some_and(|table| table.follows_switchover) {
             return false;
         }
@@ -192,7 +192,7 @@ impl LinkEntry {
     }
 
     /// Whether a phone system that answers heartbeats has left one unanswered. Known only if sessions could move.
-    pub(crate) fn misses_heartbeat(&self, now: Moment) -> bool {
+    pub(crate) fn misses_heartbeat(&self, now: Timestamp) -> bool {
         self.contact().is_some_and(|contact| contact.misses_heartbeat(now))
     }
 
@@ -201,7 +201,7 @@ impl LinkEntry {
     }
 
     /// Adds the link's present state to its history.
-    pub(crate) fn observe(&self, now: Moment) -> Reach {
+    pub(crate) fn observe(&self, now: Timestamp) -> Reach {
         let mut track = self.track.lock();
         let track = track.get_or_insert_with(|| Track::new(now));
         let contact = self.contact();
@@ -388,7 +388,7 @@ impl Links {
     }
 
     /// The same, or the link awaits a backup server, or it is down and another node reaches its phone system.
-    pub(crate) fn expects_move(&self, name: &str, within_ms: u64, now: Moment) -> bool {
+    pub(crate) fn expects_move(&self, name: &str, within_ms: u64, now: Timestamp) -> bool {
         let Some(link) = self.by_name(name) else { return false };
         if link.awaits_backup(now) {
             return true;
@@ -400,13 +400,13 @@ impl Links {
     }
 
     /// Begins to track which phone systems this node reaches. A second call has no effect.
-    pub(crate) fn begin_handover(&self, now: Moment) {
+    pub(crate) fn begin_handover(&self, now: Timestamp) {
         let begin = || Handover::new(self.systems().cloned(), now);
         self.handover.lock().get_or_insert_with(begin);
     }
 
     /// Decides with the present state of the links. `None`: before [`Links::begin_handover`].
-    pub(crate) fn handover<T>(&self, now: Moment, decide: impl FnOnce(&mut Handover) -> T) -> Option<T> {
+    pub(crate) fn handover<T>(&self, now: Timestamp, decide: impl FnOnce(&mut Handover) -> T) -> Option<T> {
         let mut handover = self.handover.lock();
         let handover = handover.as_mut()?;
         for PhoneLinks { system, links, .. } in &self.systems {
@@ -416,7 +416,7 @@ impl Links {
     }
 
     /// Whether the node has just started, and load balancers must prefer another one until its links are up.
-    pub fn are_awaited(&self, now: Moment) -> bool {
+    pub fn are_awaited(&self, now: Timestamp) -> bool {
         self.handover(now, |handover| handover.awaits_links(now)).unwrap_or(false)
     }
 

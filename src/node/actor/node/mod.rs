@@ -30,7 +30,7 @@ use lyncpin_cti::centre::CentreBoard;
 use lyncpin_proto::config;
 use lyncpin_proto::id::SessionId;
 use lyncpin_proto::machine::effect::NextHop;
-use lyncpin_proto::machine::rules::Rules;
+use lyncpin_proto::machine::rules::SessionConfig;
 
 use self::call_service::{CallService, Family};
 use self::far_flows::FarFlows;
@@ -67,7 +67,7 @@ pub type NameOf = Arc<dyn Fn(&str) -> String + Send + Sync>;
 
 /// The shared parts of one node. Every actor holds an `Arc` of it.
 pub struct Node {
-    pub rules: ArcSwap<Rules>,
+    pub session_config: ArcSwap<SessionConfig>,
     pub clock: Clock,
     pub records: Records,
     pub routes: Routes,
@@ -113,11 +113,11 @@ pub struct Node {
 
 impl Node {
     /// A node that runs alone, has no limit for sessions, and keeps no history and no traces.
-    pub fn new(rules: Arc<Rules>, clock: Clock, records: Records, links: Links, connect: Connect) -> Self {
+    pub fn new(session_config: Arc<SessionConfig>, clock: Clock, records: Records, links: Links, connect: Connect) -> Self {
         let history = config::History { days_max: 0, ..config::History::default() };
         let config = config::Config { history, ..config::Config::default() };
         Self {
-            rules: ArcSwap::new(rules),
+            session_config: ArcSwap::new(session_config),
             clock,
             flows: Flows::starting_at(records.incarnation().0 << FLOWS_BITS),
             call_feed: CallFeed::new(records.clone(), clock, &config),

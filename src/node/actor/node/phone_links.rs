@@ -19,7 +19,7 @@ use super::links::LinkEntry;
 
 /// The link that serves this phone now, or that a new session of it would take. `None`: its phone system has no link.
 pub fn link_of<'a>(node: &'a Node, phone: &Appearance) -> Option<&'a Arc<LinkEntry>> {
-    link_of_device(node, phone.system.as_deref(), &node.rules.load().device_id(phone))
+    link_of_device(node, phone.system.as_deref(), &node.session_config.load().device_id(phone))
 }
 
 /// The same for a device of a phone system.
@@ -40,7 +40,7 @@ pub(crate) fn replacement<'a>(
     if system.has_choice() {
         // A link that is not configured any more cannot be kept.
         let seeker = node.links.position(present).map_or(Seeker::New, seeker);
-        chosen = system.choose(&node.rules.load().device_id(phone), seeker, phone.phone_hash());
+        chosen = system.choose(&node.session_config.load().device_id(phone), seeker, phone.phone_hash());
     }
     Some(chosen.unwrap_or(&system.links[0])).filter(|link| link.name != present)
 }

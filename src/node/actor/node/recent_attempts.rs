@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::attempts::{AllFailed, Attempts, Repeats};
 use parking_lot::Mutex;
 
@@ -38,7 +38,7 @@ impl RecentAttempts {
         }
     }
 
-    pub fn failed(&self, kind: Attempt, person: &str, cause: &str, repeats: Repeats, now: Moment) {
+    pub fn failed(&self, kind: Attempt, person: &str, cause: &str, repeats: Repeats, now: Timestamp) {
         self.0.lock().entry(kind).or_default().failed(&person.to_lowercase(), cause, repeats, now);
     }
 
@@ -51,7 +51,7 @@ impl RecentAttempts {
         self.0.lock().remove(kind);
     }
 
-    pub fn all_failed(&self, now: Moment) -> Vec<(Attempt, AllFailed)> {
+    pub fn all_failed(&self, now: Timestamp) -> Vec<(Attempt, AllFailed)> {
         let all = self.0.lock();
         all.iter().filter_map(|(kind, attempts)| Some((kind.clone(), attempts.all_failed(now)?))).collect()
     }

@@ -12,7 +12,7 @@ use lyncpin_proto::config::CallerNumbers;
 use lyncpin_proto::csta::{EventBody, LocalState};
 use lyncpin_proto::machine::dial_plan::{CALLER_FORMS, CallerFit, DialPlan, Origin};
 use lyncpin_proto::machine::party::Party;
-use lyncpin_proto::machine::rules::Rules;
+use lyncpin_proto::machine::rules::SessionConfig;
 use lyncpin_proto::machine::tel::Tel;
 use lyncpin_proto::machine::transaction::fingerprint;
 use lyncpin_proto::machine::whole_call::Part;
@@ -102,9 +102,9 @@ impl RecentCallers {
     }
 
     pub(crate) fn note(&self, node: &Node, link: &str, Party { device, origin }: Party<'_>) {
-        let rules = node.rules.load();
-        let numbers = rules.numbers(link);
-        if origin != Origin::Caller || numbers.directory.line_of_device(device, numbers.system).is_some() {
+        let config = node.session_config.load();
+        let numbers = config.numbers(link);
+        if origin != Origin::Caller || numbers.user_index.line_of_device(device, numbers.system).is_some() {
             return;
         }
         let Ok(tel) = Tel::of_device(device) else { return };
@@ -147,7 +147,7 @@ impl RecentCallers {
 
     async fn store(&self, node: &Node) {
         let callers = std::mem::take(&mut *self.unstored.lock());
-        let plan = node.rules.load().dial_plan.clone();
+        let plan = node.session_config.load().dial_plan.clone();
         let with_callers = |stored: Option<&Samples>| {
             let mut samples = Samples::judged_by(&plan, stored);
             callers.iter().for_each(|(system, caller)| samples.add(system, caller));
@@ -165,7 +165,7 @@ impl RecentCallers {
     }
 
     fn apply(&self, node: &Node) {
-        let plan = node.rules.load().dial_plan.clone();
+        let plan = node.session_config.load().dial_plan.clone();
         let misfits = Samples::judged_by(&plan, Samples::load(node).as_ref()).misfits(plan.caller_numbers());
         let mut doubted = BTreeMap::new();
         for link in node.links.iter() {
@@ -175,7 +175,7 @@ impl RecentCallers {
         }
         if *plan.doubted_callers() != doubted {
             let dial_plan = Arc::new(plan.with_doubted_callers(doubted));
-            node.rules.rcu(|rules| Arc::new(Rules { dial_plan: dial_plan.clone(), ..(**rules).clone() }));
+            node.session_config.rcu(|config| Arc::new(SessionConfig { dial_plan: dial_plan.clone(), ..(**config).clone() }));
         }
         *self.misfits.lock() = misfits;
     }

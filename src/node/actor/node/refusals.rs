@@ -6,7 +6,7 @@ use std::sync::OnceLock;
 
 use futures_util::future::BoxFuture;
 use lyncpin_proto::csta::{Payload, Service, decode};
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::sip::Message;
 use parking_lot::Mutex;
@@ -23,7 +23,7 @@ type FreePhone = Box<dyn Fn(Appearance) -> BoxFuture<'static, bool> + Send + Syn
 /// One refused sign-in, from Lync or at the phone page: its user, the requested line, and the reason.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RefusedSignIn {
-    pub at: Moment,
+    pub at: Timestamp,
     pub user: String,
     /// The line as the client sent it. Empty: the client sent none.
     pub line: String,
@@ -46,13 +46,13 @@ pub struct Refusals {
 
 impl Refusals {
     /// `invite`: the refused request.
-    pub(crate) fn add(&self, at: Moment, user: &str, reason: &'static str, invite: &Message, cause: String) {
+    pub(crate) fn add(&self, at: Timestamp, user: &str, reason: &'static str, invite: &Message, cause: String) {
         let agent = cut(invite.headers.get("User-Agent").unwrap_or_default());
         self.push(RefusedSignIn { at, user: cut(user), line: cut(&line_of(invite)), reason, cause, agent });
     }
 
     /// A refusal at the phone page. It replaces an equal one, so that guessed passwords displace no other user.
-    pub fn add_of_page(&self, at: Moment, user: &str, reason: &'static str, agent: &str) {
+    pub fn add_of_page(&self, at: Timestamp, user: &str, reason: &'static str, agent: &str) {
         let user = cut(user);
         self.retained.lock().retain(|refused| refused.user != user || refused.reason != reason);
         self.push(RefusedSignIn {
@@ -102,10 +102,10 @@ mod tests {
         let invite = format!("INVITE sip:rccgw@localhost SIP/2.0\r\nContent-Length: {}\r\n\r\n{body}", body.len());
         let invite = Message::parse(&invite.into()).unwrap();
         for n in 0..1_000_u64 {
-            refusals.add(Moment(n), &"x".repeat(10_000), "line_unknown", &invite, String::new());
+            refusals.add(Timestamp(n), &"x".repeat(10_000), "line_unknown", &invite, String::new());
         }
         let latest = refusals.latest();
-        assert_eq!((latest.len(), latest[0].at), (RETAINED_MAX, Moment(999)));
+        assert_eq!((latest.len(), latest[0].at), (RETAINED_MAX, Timestamp(999)));
         assert!(latest[0].user.len() <= TEXT_BYTES_MAX);
         assert_eq!(latest[0].line, "tel:+14255550199;ext=199");
     }

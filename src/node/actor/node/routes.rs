@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
-use lyncpin_proto::id::{Moment, SessionId};
+use lyncpin_proto::id::{Timestamp, SessionId};
 use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::machine::input::FlowId;
 use lyncpin_proto::machine::routing::{self, Sequence, SignIns};
@@ -44,7 +44,7 @@ pub(in crate::actor) struct Table {
 /// The current session of one client endpoint, and the time of its sign-in.
 struct Endpoint {
     session: SessionId,
-    began: Moment,
+    began: Timestamp,
     /// The user signed in at this process, so `began` is from its clock.
     has_begun_here: bool,
 }
@@ -96,7 +96,7 @@ impl Routes {
     }
 
     /// A response of a call is being sent. If its request was relayed, that is not repeated.
-    pub fn answered(&self, call: &SessionId, now: Moment, flow: FlowId, response: &Message) {
+    pub fn answered(&self, call: &SessionId, now: Timestamp, flow: FlowId, response: &Message) {
         self.write().router.answered(call, now, flow, response);
     }
 
@@ -229,7 +229,7 @@ impl Routes {
         &self,
         endpoint: &str,
         by: &SessionId,
-        started_at: Moment,
+        started_at: Timestamp,
     ) -> Option<SessionHandle> {
         let table = self.read();
         let held = table.endpoints.get(endpoint)?;
@@ -250,7 +250,7 @@ impl Routes {
 
     /// Whether this is the first answer to its request on this connection. A relayed request can be answered
     /// more than once.
-    pub(crate) fn may_answer(&self, now: Moment, flow: FlowId, response: &Message) -> bool {
+    pub(crate) fn may_answer(&self, now: Timestamp, flow: FlowId, response: &Message) -> bool {
         !self.has_relayed() || self.write().router.may_answer(now, flow, response)
     }
 
@@ -335,7 +335,7 @@ mod tests {
     use super::*;
 
     fn endpoint(began_ms: u64, has_begun_here: bool) -> Endpoint {
-        Endpoint { session: SessionId::new(began_ms.to_string()), began: Moment(began_ms), has_begun_here }
+        Endpoint { session: SessionId::new(began_ms.to_string()), began: Timestamp(began_ms), has_begun_here }
     }
 
     #[test]

@@ -12,7 +12,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use lyncpin_proto::id::{Moment, SessionId};
+use lyncpin_proto::id::{Timestamp, SessionId};
 use lyncpin_proto::machine::alone::is_ordinary_health_check;
 use lyncpin_proto::machine::input::FlowId;
 use lyncpin_proto::machine::out_of_dialog::{Outside, outside};
@@ -40,7 +40,7 @@ const TICK: Duration = Duration::from_millis(20);
 const WAITING_PER_TICK: usize = 512;
 
 impl View for Node {
-    fn now(&self) -> Moment {
+    fn now(&self) -> Timestamp {
         self.clock.now()
     }
 
@@ -279,7 +279,7 @@ fn out_of_dialog(node: &Arc<Node>, flow: FlowId, request: Box<Message>) {
     let Some(flow) = node.flows.handle(flow) else { return };
 
     let is_red = node.is_red.load(Ordering::Relaxed) || node.links.are_awaited(node.clock.now());
-    match outside(&node.rules.load(), flow.id, &request, is_red) {
+    match outside(&node.session_config.load(), flow.id, &request, is_red) {
         Outside::Ignore => {}
         Outside::Answer(response) => {
             flow.outgoing.push(response.to_bytes());

@@ -17,18 +17,18 @@ pub fn refuse(node: &Node, flow: FlowId, request: &Message, reason: NotRouted) {
         _ => {}
     }
     answer(node, flow, request, |open| {
-        let rules = node.rules.load();
+        let config = node.session_config.load();
         match reason {
             NotRouted::Later(_) if node.routes.is_unresolved(flow, request) => open.response(504, reason_of(504), None),
-            NotRouted::Later(reason) => reason.response(&rules, open),
-            NotRouted::NoDialog { has_ended } => open.response_after_end(&rules, has_ended),
+            NotRouted::Later(reason) => reason.response(&config, open),
+            NotRouted::NoDialog { has_ended } => open.response_after_end(&config, has_ended),
         }
     });
 }
 
 /// For a request whose tag belongs to another dialog.
 pub fn answer_481(node: &Node, flow: FlowId, request: &Message) {
-    answer(node, flow, request, |open| open.response_481(&node.rules.load()));
+    answer(node, flow, request, |open| open.response_481(&node.session_config.load()));
 }
 
 /// For a request that has crashed its session too often.

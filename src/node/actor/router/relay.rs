@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use lyncpin_proto::id::{Moment, SessionId};
+use lyncpin_proto::id::{Timestamp, SessionId};
 use lyncpin_proto::machine::deadline;
 use lyncpin_proto::machine::effect::NextHop;
 use lyncpin_proto::machine::input::FlowId;
@@ -114,7 +114,7 @@ pub async fn send_to_hop(node: &Arc<Node>, hop: &NextHop, message: &[u8]) -> boo
 }
 
 /// Notifies every other data node of a sign-in. This may end an older session of the same endpoint there.
-pub(crate) fn supersede_elsewhere(node: &Arc<Node>, endpoint: String, by: SessionId, started_at: Moment) {
+pub(crate) fn supersede_elsewhere(node: &Arc<Node>, endpoint: String, by: SessionId, started_at: Timestamp) {
     // If a node has failed, its older session is superseded when it is taken over.
     notify_all(node, "sign-in sent to the other nodes", PeerRequest::Supersede { endpoint, by, began: started_at });
 }

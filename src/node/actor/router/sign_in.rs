@@ -48,8 +48,8 @@ pub(super) fn arrive(node: &Arc<Node>, flow: &FlowHandle, invite: Box<Message>, 
 /// `may_relay`: whether a node with a better link to the user's phone system gets the sign-in. It is relayed for
 /// this reason only once.
 fn sign_in(node: &Arc<Node>, flow: &FlowHandle, invite: Box<Message>, open: OpenRequest, may_relay: bool) {
-    let rules = node.rules.load();
-    let cx = Context { rules: &rules, now: node.clock.now() };
+    let config = node.session_config.load();
+    let cx = Context { config: &config, now: node.clock.now() };
     if node.takes_no_more_users() {
         if node.peers.is_some() {
             return relay_to_any_node(node, flow, invite, open);
@@ -57,7 +57,7 @@ fn sign_in(node: &Arc<Node>, flow: &FlowHandle, invite: Box<Message>, open: Open
         return refuse_no_more_users(node, flow, &open);
     }
     let Some(id) = fresh_id() else {
-        flow.outgoing.push(TryLater::NotCommitted.response(cx.rules, &open).to_bytes());
+        flow.outgoing.push(TryLater::NotCommitted.response(cx.config, &open).to_bytes());
         return;
     };
 
@@ -72,7 +72,7 @@ fn sign_in(node: &Arc<Node>, flow: &FlowHandle, invite: Box<Message>, open: Open
             // If the phone has a monitor at a link already, the new session shares it.
             if let Some(system) = node.links.system(session.appearance.system.as_deref())
                 && system.has_choice()
-                && let Some(link) = system.known_link(&rules.device_id(&session.appearance))
+                && let Some(link) = system.known_link(&config.device_id(&session.appearance))
             {
                 session.link.clone_from(&link.name);
             }
@@ -177,7 +177,7 @@ fn relay_to_any_node(node: &Arc<Node>, flow: &FlowHandle, invite: Box<Message>, 
 
 fn refuse_no_more_users(node: &Node, flow: &FlowHandle, open: &OpenRequest) {
     node.counters.count("sign_in_refused", if node.is_draining() { "draining" } else { "full" });
-    flow.outgoing.push(TryLater::NoMoreUsers.response(&node.rules.load(), open).to_bytes());
+    flow.outgoing.push(TryLater::NoMoreUsers.response(&node.session_config.load(), open).to_bytes());
 }
 
 /// A CANCEL is answered where its INVITE is, which can be another node (RFC 3261 §9.2).
@@ -186,7 +186,7 @@ pub(super) fn cancel(node: &Arc<Node>, flow: &FlowHandle, request: Box<Message>,
         return;
     }
 
-    let unknown = open.response_481(&node.rules.load()).to_bytes();
+    let unknown = open.response_481(&node.session_config.load()).to_bytes();
     let Some(peers) = node.peers.clone() else {
         flow.outgoing.push(unknown);
         return;
@@ -210,7 +210,7 @@ pub(in crate::actor) fn cancel_here(node: &Arc<Node>, flow: &FlowHandle, request
         if let Ok(open) = OpenRequest::of(flow.id, &request) {
             // The To tag is that of the answer to the INVITE.
             let mut response = open.response(200, reason_of(200), Some(id.as_str()));
-            response.headers.push("Server", &node.rules.load().product);
+            response.headers.push("Server", &node.session_config.load().product);
             flow.outgoing.push(response.to_bytes());
         }
         return true;
@@ -225,7 +225,7 @@ pub(in crate::actor) fn cancel_here(node: &Arc<Node>, flow: &FlowHandle, request
 pub(in crate::actor) fn end_cancelled(node: &Arc<Node>, flow: FlowId, session: &Session, version: u64) {
     if let Some(unconfirmed) = &session.unconfirmed {
         let mut response = unconfirmed.open.response(487, reason_of(487), Some(session.id.as_str()));
-        response.headers.push("Server", &node.rules.load().product);
+        response.headers.push("Server", &node.session_config.load().product);
         node.flows.send(flow, response.to_bytes());
     }
     info!(session = %session.id, user = %session.appearance.sip, "sign-in cancelled by the client");
@@ -236,7 +236,7 @@ pub(in crate::actor) fn end_cancelled(node: &Arc<Node>, flow: FlowId, session: &
 /// Handles a sign-in like [`arrive`], for an INVITE that another node has relayed. `flow` represents that node's flow.
 pub(in crate::actor) fn take_sign_in(node: &Arc<Node>, flow: &FlowHandle, text: &Bytes) -> PeerReply {
     let Ok(invite) = Message::parse(text) else { return PeerReply::NotMine };
-    let Outside::SignIn(open) = outside(&node.rules.load(), flow.id, &invite, false) else {
+    let Outside::SignIn(open) = outside(&node.session_config.load(), flow.id, &invite, false) else {
         return PeerReply::NotMine;
     };
     let invite = Box::new(invite);
@@ -257,7 +257,7 @@ fn finish_sign_in(
     (open, invite): (&OpenRequest, Box<Message>),
     done: Result<u64, CommitRefused>,
 ) {
-    let rules = node.rules.load();
+    let config = node.session_config.load();
     if done.is_err() {
         node.routes.sign_ins(|sign_ins| sign_ins.remove(&session.id));
     }
@@ -271,7 +271,7 @@ fn finish_sign_in(
                 warn!(user = %session.appearance.sip, reason = %problem, "sign-in not started");
                 node.routes.sign_ins(|sign_ins| sign_ins.remove(&session.id));
                 record::forget(node, session, version);
-                flow.outgoing.push(TryLater::NoMoreUsers.response(&rules, open).to_bytes());
+                flow.outgoing.push(TryLater::NoMoreUsers.response(&config, open).to_bytes());
                 return;
             }
             info!(
@@ -298,7 +298,7 @@ fn finish_sign_in(
         }
         Err(other) => {
             warn!(user = %session.appearance.sip, reason = %other, "sign-in not committed");
-            flow.outgoing.push(TryLater::NotCommitted.response(&rules, open).to_bytes());
+            flow.outgoing.push(TryLater::NotCommitted.response(&config, open).to_bytes());
         }
     }
 }
@@ -313,8 +313,8 @@ fn refuse_phone_in_use(
 ) {
     let refusal = Refusal::StationInUseByAnotherUser;
     let reason = refusal.name();
-    let rules = node.rules.load();
-    let cx = Context { rules: &rules, now: node.clock.now() };
+    let config = node.session_config.load();
+    let cx = Context { config: &config, now: node.clock.now() };
     let user = session.appearance.sip.clone();
     node.counters.count("sign_in_refused", reason);
     node.refusals.add(cx.now, &user, reason, invite, cause.to_owned());

@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 
 use actix::{AsyncContext, Context};
 use bytes::Bytes;
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::effect::NextHop;
 use lyncpin_proto::machine::input::{FlowId, Input};
 use lyncpin_proto::machine::rules::TIMER_F_MS;
@@ -32,7 +32,7 @@ pub(super) struct Answers {
     /// Answers for which a connection is being opened.
     in_flight: VecDeque<Rerouted>,
     /// Answers that no connection accepted. They are sent over the dialog's next connection.
-    undelivered: VecDeque<(Moment, Bytes)>,
+    undelivered: VecDeque<(Timestamp, Bytes)>,
     /// Our requests that must not overtake an answer.
     behind: VecDeque<(Message, NextHop)>,
     /// Since our last request, the client has used another connection. That one may have closed again.
@@ -41,11 +41,11 @@ pub(super) struct Answers {
 
 impl Answers {
     /// When to call [`Self::forget_old`].
-    pub(super) fn deadline(&self) -> Option<Moment> {
+    pub(super) fn deadline(&self) -> Option<Timestamp> {
         self.recent.as_ref().map(|recent| recent.sent_at.after_ms(RECENT_MS))
     }
 
-    pub(super) fn forget_old(&mut self, now: Moment) {
+    pub(super) fn forget_old(&mut self, now: Timestamp) {
         if self.deadline().is_some_and(|deadline| deadline <= now) {
             self.recent = None;
         }
@@ -56,7 +56,7 @@ impl Answers {
 struct SentAnswer {
     bytes: Bytes,
     flow: FlowId,
-    sent_at: Moment,
+    sent_at: Timestamp,
 }
 
 /// An answer whose request's connection has closed, and for which another one is being opened.
@@ -137,7 +137,7 @@ impl SessionActor {
         }
 
         let hops = match Message::parse(&answer) {
-            Ok(message) => self.session.hops_of_answer(&self.node.rules.load(), &message),
+            Ok(message) => self.session.hops_of_answer(&self.node.session_config.load(), &message),
             Err(_) => Vec::new(),
         };
         self.answers.in_flight.push_back(Rerouted { answer, hops: hops.into() });
@@ -280,7 +280,7 @@ impl SessionActor {
 
     /// Runs before a deadline is checked. If the client does not answer an event and now uses another
     /// connection, the event's connection counts as lost.
-    pub(super) fn has_left_flow(&mut self, now: Moment) -> bool {
+    pub(super) fn has_left_flow(&mut self, now: Timestamp) -> bool {
         let received_on = self.last_flows.received();
         let has_moved = received_on != self.last_flows.requested() && self.is_open(received_on);
         let is_lost = (has_moved || self.answers.has_client_moved) && self.session.is_event_overdue(now);

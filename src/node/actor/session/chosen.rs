@@ -26,7 +26,7 @@ impl SessionActor {
     fn chosen_phone(&self) -> Option<(Appearance, String)> {
         let present = &self.session.appearance;
         let choice = personal_phone::choice(&self.node.records, &present.sip)?;
-        let appearance = self.node.rules.load().directory.entry_of(&present.sip, &choice)?;
+        let appearance = self.node.session_config.load().user_index.entry_of(&present.sip, &choice)?;
         if appearance == *present {
             return None;
         }

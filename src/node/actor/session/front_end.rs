@@ -7,7 +7,7 @@ use crate::actor::node::recent_attempts::{Attempt, is_own_client};
 
 impl SessionActor {
     fn front_end(&self) -> NextHop {
-        self.session.dialog.next_hop(true, self.node.rules.load().via_transport == "TLS")
+        self.session.dialog.next_hop(true, self.node.session_config.load().via_transport == "TLS")
     }
 
     pub(super) fn event_attempt(&self) -> Attempt {

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use actix::{AsyncContext, Context, WrapFuture};
 use lyncpin_proto::csta::{Event, EventBody, Failure, Outcome, Service};
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::input::Input;
 use lyncpin_proto::machine::profile::is_phone_page;
 use lyncpin_proto::machine::server_choice::Seeker;
@@ -51,7 +51,7 @@ impl SessionActor {
         if let Some(link) = links.by_name(&self.session.link)
             && links.system_of(link).has_choice()
         {
-            let device = self.node.rules.load().device_id(&self.session.appearance);
+            let device = self.node.session_config.load().device_id(&self.session.appearance);
             self.link_in_use = Some(links.system_of(link).add_session(&device, self.session.id.clone(), link.position));
         }
     }
@@ -148,7 +148,7 @@ impl SessionActor {
         let is_idle = calls.is_empty() && !services.any(Service::changes_world);
         let named = self.node.links.of_system(&appearance.system).find(|link| link.name == name).cloned();
         let Some(named) = named.filter(|link| is_idle && link.has_current_callers()) else {
-            deadline::set(request, Moment(0));
+            deadline::set(request, Timestamp(0));
             return false;
         };
         self.change_link(&named, ctx);

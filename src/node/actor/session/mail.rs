@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use actix::{ActorContext, ActorFutureExt, AsyncContext, Context, fut};
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::input::Input;
 use lyncpin_proto::machine::session::Batch;
 use tokio::sync::oneshot;
@@ -28,7 +28,7 @@ pub(super) enum Mail {
     Delivery(DeliveryStatus),
     /// The timer has fired at this time. It follows the messages that had arrived: one of them may be the answer that
     /// it waits for.
-    Timer(Moment),
+    Timer(Timestamp),
     Switchover(StopForSwitchover, oneshot::Sender<StopOutcome>),
     Stop,
 }
@@ -118,7 +118,7 @@ impl SessionActor {
         }
     }
 
-    fn deadline(&self) -> Moment {
+    fn deadline(&self) -> Timestamp {
         self.session.deadline().after_ms(self.send_delay_ms)
     }
 

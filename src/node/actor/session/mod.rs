@@ -31,7 +31,7 @@ use lyncpin_cluster::mutant::{Mutant, mutant};
 use lyncpin_cluster::runtime::check_in_simulation;
 use lyncpin_cti::{LinkFailed, RequestId};
 use lyncpin_proto::csta::Service;
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::machine::effect::{Effect, EndReason};
 use lyncpin_proto::machine::input::{FlowId, Input};
@@ -78,7 +78,7 @@ pub struct SessionActor {
     link: Option<Arc<LinkMail>>,
     /// The link's table of phones, which queues the services that may wait.
     table: Option<Arc<TableMail>>,
-    timer: Option<(Moment, SpawnHandle)>,
+    timer: Option<(Timestamp, SpawnHandle)>,
     /// Duration of the last commit that sent a request. Timers are this much later: the wait for the client's answer
     /// was measured from before the commit.
     send_delay_ms: u64,
@@ -182,7 +182,7 @@ impl SessionActor {
         }
     }
 
-    fn now(&self) -> Moment {
+    fn now(&self) -> Timestamp {
         self.node.clock.now()
     }
 
@@ -203,10 +203,10 @@ impl SessionActor {
         let is_timeout = matches!(input, Input::Tick | Input::Completed { result: Err(_), .. });
         let is_silent = is_timeout && self.is_link_silent();
         self.session.set_link_silent(is_silent);
-        let rules = self.node.rules.load();
-        let is_move_expected = self.node.links.expects_move(&self.session.link, rules.info_timeout_ms, self.now());
+        let config = self.node.session_config.load();
+        let is_move_expected = self.node.links.expects_move(&self.session.link, config.info_timeout_ms, self.now());
         self.session.set_move_expected(is_move_expected || self.is_between_links());
-        let cx = lyncpin_proto::machine::session::Context { rules: &rules, now: self.now() };
+        let cx = lyncpin_proto::machine::session::Context { config: &config, now: self.now() };
         self.batch.step(&mut self.session, cx, input, self.commit_ms);
         check_in_simulation("session", &self.session.id, || self.session.check_invariants(&self.batch.effects));
         if self.batch.is_closed() {
@@ -261,7 +261,7 @@ impl SessionActor {
         }));
     }
 
-    fn note_commit_time(&mut self, started_at: Moment, batch: &Batch) {
+    fn note_commit_time(&mut self, started_at: Timestamp, batch: &Batch) {
         self.commit_ms = self.now().ms_from(started_at);
         if batch.effects.iter().any(|effect| matches!(effect, Effect::Send { .. })) {
             self.send_delay_ms = self.commit_ms.min(SEND_DELAY_MAX_MS);
@@ -390,7 +390,7 @@ impl SessionActor {
     }
 
     /// Passes a service to the link. Returns false if it is not sent.
-    fn invoke(&self, request_id: RequestId, service: Service, deadline: Moment) -> bool {
+    fn invoke(&self, request_id: RequestId, service: Service, deadline: Timestamp) -> bool {
         let session = self.session.id.clone();
         let now = self.now();
         if self.may_be_queued(request_id, &service)
@@ -431,7 +431,7 @@ impl SessionActor {
         if let Some(table) = &self.table
             && !self.session.monitors.is_empty()
         {
-            let device = self.node.rules.load().device_id(&self.session.appearance);
+            let device = self.node.session_config.load().device_id(&self.session.appearance);
             // Err: the link's mailbox is full. The phone then counts from its MonitorStart on.
             let _ = table.announce.try_send(Announce { session: self.session.id.clone(), device });
         }
@@ -461,8 +461,8 @@ impl SessionActor {
     /// If the link is up again before this session has recovered, delays the report of the outage to the client.
     fn postpone_outage_report(&mut self) {
         if self.node.links.by_name(&self.session.link).is_some_and(|entry| entry.is_up()) {
-            let rules = self.node.rules.load();
-            self.session.awaits_its_turn(lyncpin_proto::machine::session::Context { rules: &rules, now: self.now() });
+            let config = self.node.session_config.load();
+            self.session.awaits_its_turn(lyncpin_proto::machine::session::Context { config: &config, now: self.now() });
         }
     }
 }

@@ -79,8 +79,8 @@ pub fn start(node: &Arc<Node>, id: &SessionId, starter: Starter) {
                 accepted.first
             }
             None => {
-                let rules = node.rules.load();
-                session.resume(Context { rules: &rules, now: node.clock.now() })
+                let config = node.session_config.load();
+                session.resume(Context { config: &config, now: node.clock.now() })
             }
         };
         check_in_simulation("session", &session.id, || session.check_invariants(&first));

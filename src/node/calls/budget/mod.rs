@@ -12,7 +12,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use lyncpin_proto::config::Config;
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::call_back::CallBack;
 use lyncpin_proto::machine::call_journal::{Journal, WEEK_MS};
 use parking_lot::Mutex;
@@ -46,7 +46,7 @@ const DELETIONS_AT_ONCE: usize = 64;
 pub(super) struct Budget {
     sessions_max: usize,
     /// When this node last found the budget exceeded, and the budget's bytes at that time.
-    exceeded: Mutex<Option<(Moment, usize)>>,
+    exceeded: Mutex<Option<(Timestamp, usize)>>,
 }
 
 impl Budget {

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::transaction::timeout_at;
 use lyncpin_proto::sip::{Message, transaction};
 
@@ -48,7 +48,7 @@ pub(super) enum RequestKind {
 
 pub(super) struct Connection {
     pub settings: Settings,
-    pub now: Moment,
+    pub now: Timestamp,
     pub timers: Timers<Timer>,
     /// People who wait for their sign-in.
     pub queue: VecDeque<Arc<str>>,
@@ -75,7 +75,7 @@ impl Connection {
     pub fn new(settings: Settings) -> Self {
         Self {
             settings,
-            now: Moment(0),
+            now: Timestamp(0),
             timers: Timers::new(),
             queue: VecDeque::new(),
             signing_in: BTreeSet::new(),

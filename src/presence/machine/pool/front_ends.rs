@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::sip::{Message, Uri};
 
 use super::answer::Disposition;
@@ -83,12 +83,12 @@ impl FrontEnds {
     }
 
     /// When the next [`Self::tick`] is due.
-    pub fn deadline(&self) -> Option<Moment> {
+    pub fn deadline(&self) -> Option<Timestamp> {
         self.connections.values().filter_map(Pool::deadline).min()
     }
 
     /// When the connection that is reported as down is tried again. `None`: it is being tried, or all are up.
-    pub fn next_attempt(&self) -> Option<Moment> {
+    pub fn next_attempt(&self) -> Option<Timestamp> {
         self.connections.get(self.down.keys().next()?)?.attempt_at
     }
 
@@ -99,7 +99,7 @@ impl FrontEnds {
         Some(Delayed { count: 1 + failures.count(), sip: Arc::clone(sip), why: reason.to_owned() })
     }
 
-    pub fn request(&mut self, request: PoolRequest, now: Moment) -> Effects {
+    pub fn request(&mut self, request: PoolRequest, now: Timestamp) -> Effects {
         let watcher = self.home_of(self.settings.watcher.as_deref().unwrap_or_default());
         let at = match &request {
             PoolRequest::Watch { .. } => watcher.clone(),
@@ -115,12 +115,12 @@ impl FrontEnds {
     }
 
     /// Handles an input of one connection.
-    pub fn step(&mut self, at: &FrontEnd, input: Input, now: Moment) -> Effects {
+    pub fn step(&mut self, at: &FrontEnd, input: Input, now: Timestamp) -> Effects {
         self.run(at, input, now);
         std::mem::take(&mut self.effects)
     }
 
-    pub fn tick(&mut self, now: Moment) -> Effects {
+    pub fn tick(&mut self, now: Timestamp) -> Effects {
         let due = self.connections.iter().filter(|(_, pool)| pool.deadline().is_some_and(|at| at <= now));
         for at in due.map(|(at, _)| at.clone()).collect::<Vec<_>>() {
             self.run(&at, Input::Tick, now);
@@ -129,7 +129,7 @@ impl FrontEnds {
     }
 
     /// Ends all pauses: an administrator may have removed their cause.
-    pub fn retry(&mut self, now: Moment) -> Effects {
+    pub fn retry(&mut self, now: Timestamp) -> Effects {
         for at in self.connections.keys().cloned().collect::<Vec<_>>() {
             self.change(&at, now, Pool::retry);
         }
@@ -142,7 +142,7 @@ impl FrontEnds {
         home.map_or(FrontEnd::First, |(at, _)| at.clone())
     }
 
-    fn run(&mut self, at: &FrontEnd, input: Input, now: Moment) {
+    fn run(&mut self, at: &FrontEnd, input: Input, now: Timestamp) {
         let Some((redirect, failed_attempts)) = self.change(at, now, |pool| {
             let was_waiting = pool.attempt_at.is_some();
             pool.handle(input);
@@ -160,7 +160,7 @@ impl FrontEnds {
     }
 
     /// Changes the machine of one connection, and collects its effects. `None`: there is no such connection.
-    fn change<T: Default>(&mut self, at: &FrontEnd, now: Moment, change: impl FnOnce(&mut Pool) -> T) -> Option<T> {
+    fn change<T: Default>(&mut self, at: &FrontEnd, now: Timestamp, change: impl FnOnce(&mut Pool) -> T) -> Option<T> {
         let pool = self.connections.get_mut(at)?;
         let (result, effects) = pool.stepping(now, change);
         let is_unused = *at != FrontEnd::First && pool.people.is_empty();
@@ -196,7 +196,7 @@ impl FrontEnds {
     }
 
     /// Sends the people of a failed home server to the first one, if that one serves.
-    fn begin_again(&mut self, at: &FrontEnd, now: Moment) {
+    fn begin_again(&mut self, at: &FrontEnd, now: Timestamp) {
         if self.connections.get(&FrontEnd::First).is_some_and(|first| first.connection.is_up()) {
             let people: Vec<_> = self.connections.get(at).into_iter().flat_map(|pool| pool.people.keys()).collect();
             for key in people.into_iter().cloned().collect::<Vec<_>>() {
@@ -205,7 +205,7 @@ impl FrontEnds {
         }
     }
 
-    fn redirected(&mut self, at: &FrontEnd, key: &Arc<str>, answer: &Message, now: Moment) {
+    fn redirected(&mut self, at: &FrontEnd, key: &Arc<str>, answer: &Message, now: Timestamp) {
         let destination = self.destination(key, answer);
         let to = self.change(at, now, |pool| {
             let person = pool.people.get_mut(key)?;
@@ -250,7 +250,7 @@ impl FrontEnds {
     }
 
     /// The watcher takes its subscriptions along.
-    fn move_person(&mut self, key: &Arc<str>, from: &FrontEnd, to: &FrontEnd, is_new_start: bool, now: Moment) {
+    fn move_person(&mut self, key: &Arc<str>, from: &FrontEnd, to: &FrontEnd, is_new_start: bool, now: Timestamp) {
         let watcher = self.settings.watcher.as_deref().filter(|watcher| watcher.eq_ignore_ascii_case(key));
         let watcher: Option<Arc<str>> = watcher.map(Arc::from);
         let taken = self.change(from, now, |pool| {

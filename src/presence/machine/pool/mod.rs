@@ -26,7 +26,7 @@ mod tests;
 use std::sync::Arc;
 
 use lyncpin_cluster::backoff::Backoff;
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::sip::{Message, reason_of};
 
 use self::answer::Disposition;
@@ -65,7 +65,7 @@ pub struct Pool {
     last_trouble: Option<String>,
     silence: Silence,
     /// When to connect. `None`: the connection is open, or being opened.
-    attempt_at: Option<Moment>,
+    attempt_at: Option<Timestamp>,
     /// Redirects are left to the caller.
     is_front_end: bool,
     /// The redirect of this step, with the person's key.
@@ -87,7 +87,7 @@ impl Pool {
             is_front_end: false,
             redirect: None,
         };
-        pool.connect_at(Moment(0));
+        pool.connect_at(Timestamp(0));
         pool
     }
 
@@ -96,16 +96,16 @@ impl Pool {
     }
 
     /// When the next [`Input::Tick`] is due.
-    pub fn deadline(&self) -> Option<Moment> {
+    pub fn deadline(&self) -> Option<Timestamp> {
         self.connection.timers.next().into_iter().chain(self.silence.deadline()).min()
     }
 
-    pub fn step(&mut self, input: Input, now: Moment) -> Vec<Effect> {
+    pub fn step(&mut self, input: Input, now: Timestamp) -> Vec<Effect> {
         self.stepping(now, |pool| pool.handle(input)).1
     }
 
     /// Makes a change at this time, and returns its effects.
-    fn stepping<T: Default>(&mut self, now: Moment, change: impl FnOnce(&mut Self) -> T) -> (T, Vec<Effect>) {
+    fn stepping<T: Default>(&mut self, now: Timestamp, change: impl FnOnce(&mut Self) -> T) -> (T, Vec<Effect>) {
         self.connection.now = now;
         let result = self.isolating(change);
         self.isolating(Self::admit);
@@ -145,7 +145,7 @@ impl Pool {
         self.proceed_watching();
     }
 
-    fn connect_at(&mut self, at: Moment) {
+    fn connect_at(&mut self, at: Timestamp) {
         self.attempt_at = Some(at);
         self.connection.timers.set(Timer::Link, Some(at));
     }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::lync_presence::class_of;
 
 use super::changes::{Changes, is_shown_as};
@@ -45,7 +45,7 @@ pub(super) struct OwnPresence {
     /// The wanted states of our endpoint. `None`: not known yet.
     states: Option<EndpointStates>,
     open: Option<Open>,
-    settled_at: Moment,
+    settled_at: Timestamp,
     reported: Option<Reported>,
     /// The choice that was in force at the last report.
     reported_choice: Option<Choice>,
@@ -99,7 +99,7 @@ impl OwnPresence {
             wanted: None,
             states: None,
             open: None,
-            settled_at: Moment(0),
+            settled_at: Timestamp(0),
             reported: None,
             reported_choice: None,
         }
@@ -200,7 +200,7 @@ impl OwnPresence {
     }
 
     /// The pool has taken the publication. Returns the presence that is now published.
-    pub fn published(&mut self, answer: Option<&Categories>, now: Moment) -> Option<LyncPresence> {
+    pub fn published(&mut self, answer: Option<&Categories>, now: Timestamp) -> Option<LyncPresence> {
         let open = self.open.take()?;
         open.sent.iter().for_each(|publication| self.table.published(publication));
         if let Some(categories) = answer {
@@ -270,7 +270,7 @@ impl OwnPresence {
     }
 
     /// The person's presence in Lync, after its cause. `None`: it has been reported, or could still change.
-    pub fn report(&mut self, sip: &Arc<str>, now: Moment) -> Option<[PoolEvent; 2]> {
+    pub fn report(&mut self, sip: &Arc<str>, now: Timestamp) -> Option<[PoolEvent; 2]> {
         let current = self.unreported()?;
         let is_certain = current.is_own && !self.is_restored && self.lost.is_empty();
         if !is_certain && (self.open.is_some() || now < self.settled_at) {
@@ -289,7 +289,7 @@ impl OwnPresence {
     }
 
     /// When to ask for the report again.
-    pub fn report_at(&self) -> Option<Moment> {
+    pub fn report_at(&self) -> Option<Timestamp> {
         if self.unreported().is_some() && self.open.is_none() { Some(self.settled_at) } else { None }
     }
 

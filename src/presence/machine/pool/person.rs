@@ -5,7 +5,7 @@
 use std::sync::Arc;
 
 use lyncpin_cluster::backoff::Backoff;
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::sip::{Message, NameAddr};
 
 use super::answer::Disposition;
@@ -46,13 +46,13 @@ const REDIRECTS_MAX: u32 = 4;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Phase {
     Waiting {
-        until: Moment,
+        until: Timestamp,
     },
     Queued,
     Registering,
     /// The table of publications is requested.
     Reading {
-        until: Moment,
+        until: Timestamp,
     },
     Ready,
     /// Publications are cleared, then the registration ends.
@@ -102,13 +102,13 @@ pub(super) struct Person {
     registration: Option<Series>,
     /// The registrar's address for this endpoint.
     gruu: Option<String>,
-    register_at: Option<Moment>,
+    register_at: Option<Timestamp>,
     subscription: Option<Series>,
     /// The pool has accepted the subscription.
     is_subscribed: bool,
     /// The subscription's refresh is open. Its answer has the whole table, so notifications before it are outdated.
     is_refreshing: bool,
-    subscribe_at: Option<Moment>,
+    subscribe_at: Option<Timestamp>,
     /// The pool has refused the extension for notifications without answers.
     is_plain: bool,
     own: OwnPresence,
@@ -465,7 +465,7 @@ impl Person {
     /// A deadline has passed.
     pub fn due(&mut self, connection: &mut Connection) {
         let now = connection.now;
-        let is_due = |at: Option<Moment>| at.is_some_and(|at| at <= now);
+        let is_due = |at: Option<Timestamp>| at.is_some_and(|at| at <= now);
         match self.phase {
             Phase::Waiting { .. } => return self.enter(Phase::Queued, connection),
             Phase::Reading { until } if until <= now => {

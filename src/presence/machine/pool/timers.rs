@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 
 #[derive(Debug)]
 pub(super) struct Timers<S> {
-    by_time: BTreeSet<(Moment, S)>,
-    by_subject: BTreeMap<S, Moment>,
+    by_time: BTreeSet<(Timestamp, S)>,
+    by_subject: BTreeMap<S, Timestamp>,
 }
 
 impl<S: Ord + Clone> Timers<S> {
@@ -16,7 +16,7 @@ impl<S: Ord + Clone> Timers<S> {
     }
 
     /// Replaces the subject's deadline. `None` removes it.
-    pub fn set(&mut self, subject: S, at: Option<Moment>) {
+    pub fn set(&mut self, subject: S, at: Option<Timestamp>) {
         let previous = match at {
             Some(at) => self.by_subject.insert(subject.clone(), at),
             None => self.by_subject.remove(&subject),
@@ -32,12 +32,12 @@ impl<S: Ord + Clone> Timers<S> {
         }
     }
 
-    pub fn next(&self) -> Option<Moment> {
+    pub fn next(&self) -> Option<Timestamp> {
         self.by_time.first().map(|(at, _)| *at)
     }
 
     /// Removes and returns a subject whose deadline has passed, the earliest first.
-    pub fn pop_due(&mut self, now: Moment) -> Option<S> {
+    pub fn pop_due(&mut self, now: Timestamp) -> Option<S> {
         let (at, _) = self.by_time.first()?;
         if *at > now {
             return None;
@@ -55,14 +55,14 @@ mod tests {
     #[test]
     fn a_subject_has_one_deadline_and_the_earliest_comes_first() {
         let mut timers = Timers::new();
-        timers.set("a", Some(Moment(30)));
-        timers.set("b", Some(Moment(20)));
-        timers.set("a", Some(Moment(10)));
-        timers.set("c", Some(Moment(15)));
+        timers.set("a", Some(Timestamp(30)));
+        timers.set("b", Some(Timestamp(20)));
+        timers.set("a", Some(Timestamp(10)));
+        timers.set("c", Some(Timestamp(15)));
         timers.set("c", None);
-        assert_eq!(timers.next(), Some(Moment(10)));
-        assert_eq!(timers.pop_due(Moment(9)), None);
-        assert_eq!([timers.pop_due(Moment(20)), timers.pop_due(Moment(20))], [Some("a"), Some("b")]);
-        assert_eq!((timers.next(), timers.pop_due(Moment(99))), (None, None));
+        assert_eq!(timers.next(), Some(Timestamp(10)));
+        assert_eq!(timers.pop_due(Timestamp(9)), None);
+        assert_eq!([timers.pop_due(Timestamp(20)), timers.pop_due(Timestamp(20))], [Some("a"), Some("b")]);
+        assert_eq!((timers.next(), timers.pop_due(Timestamp(99))), (None, None));
     }
 }

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::sip::Message;
 
 use super::answer::Disposition;
@@ -62,9 +62,9 @@ struct Subscription {
     series: Option<Series>,
     /// One request at a time.
     is_open: bool,
-    refresh_at: Option<Moment>,
+    refresh_at: Option<Timestamp>,
     /// After trouble: no request until then.
-    retry_at: Option<Moment>,
+    retry_at: Option<Timestamp>,
 }
 
 impl Watch {

@@ -20,7 +20,7 @@
 mod from_lync;
 
 use lyncpin_cluster::mutant::{Mutant, mutant};
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::lync_presence::class_of;
 use lyncpin_proto::machine::centre::CentreStatus;
 use serde::{Deserialize, Serialize};
@@ -104,7 +104,7 @@ impl Publication {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct BeingSet {
     status: String,
-    sent_at: Moment,
+    sent_at: Timestamp,
     attempts: u32,
 }
 
@@ -150,7 +150,7 @@ pub enum Effect {
 pub struct Context<'c> {
     pub rules: &'c Rules,
     pub person: &'c Person,
-    pub now: Moment,
+    pub now: Timestamp,
 }
 
 impl Sync {
@@ -180,7 +180,7 @@ impl Sync {
     }
 
     /// When [`Input::Tick`] is due.
-    pub(crate) fn deadline(&self) -> Option<Moment> {
+    pub(crate) fn deadline(&self) -> Option<Timestamp> {
         self.being_set.last().map(|last| last.sent_at.after_ms(CONFIRM_TIMEOUT_MS))
     }
 
@@ -335,7 +335,7 @@ impl Sync {
         }
     }
 
-    fn set(&mut self, status: String, now: Moment, effects: &mut Vec<Effect>) {
+    fn set(&mut self, status: String, now: Timestamp, effects: &mut Vec<Effect>) {
         if self.being_set.len() >= BEING_SET_MAX {
             self.being_set.remove(0);
         }
@@ -343,7 +343,7 @@ impl Sync {
         self.being_set.push(BeingSet { status, sent_at: now, attempts: 1 });
     }
 
-    fn set_again(&mut self, now: Moment, effects: &mut Vec<Effect>) {
+    fn set_again(&mut self, now: Timestamp, effects: &mut Vec<Effect>) {
         if self.insists.take().is_some() {
             // The person has chosen another status after it.
             return self.being_set.clear();

@@ -7,7 +7,7 @@ pub mod role;
 
 use self::role::Role;
 use super::api_token::TokenScope;
-use super::directory::Directory;
+use super::directory::UserIndex;
 
 /// The kind of proof that a request has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -92,7 +92,7 @@ pub enum Denial {
 /// | in doubt | any | `InDoubt` | if the rows turn out to be the person's |
 /// | any | ended | `Ended` | never |
 /// | any | unconfirmed | `Unconfirmed` | a token, when the account is confirmed |
-/// | blocked | valid | `Blocked` | never, because the register of people ends it; a password does |
+/// | blocked | valid | `Blocked` | never, because the person registry ends it; a password does |
 /// | missing | valid | `Missing` | if the rows return within a week |
 /// | active, or none | valid | by the next table | |
 ///
@@ -137,7 +137,7 @@ pub fn decide(
 }
 
 /// Whether Lync may act for this SIP address. Its front end has checked the account, so only the user list can object.
-pub fn decide_for_lync(list: &Directory, user: &str) -> Result<(), Denial> {
+pub fn decide_for_lync(list: &UserIndex, user: &str) -> Result<(), Denial> {
     decide(Credential::Lync, AccountStatus::Valid, Some(PersonStatus::in_list(list, user)), Action::UsePhone)
 }
 
@@ -149,7 +149,7 @@ impl AccountStatus {
 
 impl PersonStatus {
     /// The status as far as the user list alone shows it. A person is blocked only if no entry may sign in.
-    pub fn in_list(list: &Directory, user: &str) -> Self {
+    pub fn in_list(list: &UserIndex, user: &str) -> Self {
         match list.appearances_of(user).map(|entry| entry.licensed).max() {
             Some(true) => Self::Active,
             Some(false) => Self::Blocked,
@@ -236,7 +236,7 @@ mod tests {
             ..Appearance::new(format!("sip:{user}@contoso.com"), format!("tel:{phone}"), phone)
         };
         let rows = [entry("anna", "5101", false), entry("anna", "5102", true), entry("bert", "5103", false)];
-        let list = Directory::new(rows).unwrap();
+        let list = UserIndex::new(rows).unwrap();
         let decisions = ["anna", "bert", "cora"].map(|user| decide_for_lync(&list, &format!("sip:{user}@contoso.com")));
         assert_eq!(decisions, [Ok(()), Err(Denial::Blocked), Err(Denial::Missing)]);
     }

@@ -19,7 +19,7 @@ use lyncpin_cluster::mutant::{Mutant, mutant};
 
 pub use self::rivals::{Contender, in_order_of_log, superseded};
 pub use self::sign_ins::{has_sign_ins, merge_sign_ins, move_new_sign_ins};
-use crate::id::Moment;
+use crate::id::Timestamp;
 use crate::sip::{Message, StartLine};
 
 /// Time without a quorum before a node serves alone. An election or a takeover takes much less. The rest of 15 s is
@@ -56,15 +56,15 @@ pub enum Mode {
 #[derive(Clone, Debug)]
 pub struct QuorumTimer {
     mode: Mode,
-    last_step: Moment,
+    last_step: Timestamp,
     /// For how long the quorum has contradicted the mode. `None`: it does not.
     contradicted_ms: Option<u64>,
-    rejoined: Option<Moment>,
+    rejoined: Option<Timestamp>,
     is_unsteady: bool,
 }
 
 impl QuorumTimer {
-    pub fn new(now: Moment) -> Self {
+    pub fn new(now: Timestamp) -> Self {
         Self { mode: Mode::Paired, last_step: now, contradicted_ms: None, rejoined: None, is_unsteady: false }
     }
 
@@ -73,7 +73,7 @@ impl QuorumTimer {
     }
 
     /// Call it several times a second. Returns the mode from now on.
-    pub fn step(&mut self, has_quorum: bool, now: Moment) -> Mode {
+    pub fn step(&mut self, has_quorum: bool, now: Timestamp) -> Mode {
         let passed_ms = now.ms_from(self.last_step).min(STEP_MAX_MS);
         self.last_step = now;
         let is_contradicted = has_quorum == (self.mode == Mode::Alone);

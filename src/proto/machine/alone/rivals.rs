@@ -2,14 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::id::{Moment, SessionId};
+use crate::id::{Timestamp, SessionId};
 use crate::machine::session::Session;
 
 /// A session, and everything that it cannot share with another one.
 #[derive(Clone, Debug)]
 pub struct Contender {
     pub id: SessionId,
-    pub began: Moment,
+    pub began: Timestamp,
     /// Name and holder. Two sessions are rivals if a name has different holders.
     pub claims: Vec<(String, String)>,
 }
@@ -30,7 +30,7 @@ impl Contender {
 pub fn in_order_of_log(replicated: &[Contender], former: &BTreeSet<SessionId>) -> Vec<Contender> {
     let mut ordered = replicated.to_vec();
     for session in ordered.iter_mut().filter(|session| former.contains(&session.id)) {
-        session.began = Moment(0);
+        session.began = Timestamp(0);
     }
     ordered
 }

@@ -4,11 +4,11 @@ use crate::id::SessionId;
 /// Steps every 100 ms through phases of (quorum, duration). A phase without a quorum state is a freeze. Returns the time
 /// of each change of mode.
 fn changes(phases: &[(Option<bool>, u64)]) -> Vec<(u64, Mode)> {
-    let (mut timer, mut now, mut changes) = (QuorumTimer::new(Moment(0)), 0, Vec::new());
+    let (mut timer, mut now, mut changes) = (QuorumTimer::new(Timestamp(0)), 0, Vec::new());
     for (has_quorum, duration_ms) in phases {
         for at in (now..now + duration_ms).step_by(100) {
             let before = timer.mode();
-            changes.extend(has_quorum.map(|has| (at, timer.step(has, Moment(at)))).filter(|(_, mode)| *mode != before));
+            changes.extend(has_quorum.map(|has| (at, timer.step(has, Timestamp(at)))).filter(|(_, mode)| *mode != before));
         }
         now += duration_ms;
     }
@@ -80,7 +80,7 @@ fn each_record_is_treated_as_its_kind() {
 fn of_two_rivals_the_later_sign_in_stays() {
     let session = |id: &str, started_at, user: &str, computer: &str| Contender {
         id: SessionId::new(id),
-        began: Moment(started_at),
+        began: Timestamp(started_at),
         claims: vec![("station/5101".into(), user.into()), (format!("endpoint/{user}/{computer}"), id.into())],
     };
     let local = [session("local", 20, "alice", "desk")];

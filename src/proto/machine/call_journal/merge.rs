@@ -3,13 +3,13 @@
 
 use super::result::CallResult;
 use super::{CALLS_MAX, CallEvent, Journal, OpenCall, PhoneCall, keep_last};
-use crate::id::Moment;
+use crate::id::Timestamp;
 
 /// A node that is later than this has been fenced, and cannot write.
 const FINISHED_MS: u64 = 60_000;
 
 impl OpenCall {
-    pub fn is_outdated(&self, now: Moment) -> bool {
+    pub fn is_outdated(&self, now: Timestamp) -> bool {
         self.finished_at.is_some_and(|at| now.ms_from(at) >= FINISHED_MS)
     }
 
@@ -160,7 +160,7 @@ impl PhoneCall {
 
 impl Journal {
     /// A repeated or overtaken report changes nothing.
-    pub fn merge(&mut self, reported: &OpenCall, now: Moment) -> Vec<CallEvent> {
+    pub fn merge(&mut self, reported: &OpenCall, now: Timestamp) -> Vec<CallEvent> {
         let id = &reported.call.id;
         if self.finished.iter().map(|finished| &finished.call).chain(&self.recent).any(|call| call.id == *id) {
             return Vec::new();
@@ -192,7 +192,7 @@ impl Journal {
                 // `accept_late_end` needs the link that has reported the end.
                 open.source.clone_from(&reported.source);
             }
-            return self.finish(open, Moment(ended_ms), now).call.events_since(before.as_ref());
+            return self.finish(open, Timestamp(ended_ms), now).call.events_since(before.as_ref());
         }
         open.call.events_since(before.as_ref())
     }
@@ -223,7 +223,7 @@ impl Journal {
         self.open.iter().position(|open| open.rings_for(reported))
     }
 
-    pub fn forget_finished(&mut self, now: Moment) {
+    pub fn forget_finished(&mut self, now: Timestamp) {
         self.finished.retain(|finished| !finished.is_outdated(now));
     }
 
@@ -238,7 +238,7 @@ impl Journal {
         Some(self.open.len() - 1)
     }
 
-    pub(super) fn finish(&mut self, open: OpenCall, at: Moment, now: Moment) -> CallEvent {
+    pub(super) fn finish(&mut self, open: OpenCall, at: Timestamp, now: Timestamp) -> CallEvent {
         let event = self.end(open.call, at);
         self.finished.push(OpenCall { call: event.call.clone(), finished_at: Some(now), ..open });
         keep_last(&mut self.finished, CALLS_MAX);
@@ -277,7 +277,7 @@ mod tests {
             let mut order: Vec<OpenCall> = turns.iter().filter_map(|turn| nodes[usize::from(*turn)].next()).collect();
             order.extend(nodes.into_iter().flatten());
             let mut journal = Journal::default();
-            let events = order.iter().flat_map(|report| journal.merge(report, Moment(9)));
+            let events = order.iter().flat_map(|report| journal.merge(report, Timestamp(9)));
             let events: Vec<_> = events.map(|event| format!("{} {}", event.stage.name(), event.call.number)).collect();
             prop_assert_eq!(events, ["ringing 5101", "answered 5101", "changed 0301234", "ended 0301234"]);
             prop_assert_eq!((journal.open.len(), journal.recent.len()), (0, 1));
@@ -293,10 +293,10 @@ mod tests {
         };
         for is_first_partial in [false, true] {
             let mut journal = Journal::default();
-            journal.merge(&reports("a", is_first_partial)[0], Moment(1));
-            journal.merge(&reports("a", !is_first_partial)[0], Moment(2));
-            assert_eq!(journal.merge(&ended(true, CallResult::Unknown), Moment(4)), []);
-            let events = journal.merge(&ended(false, CallResult::Missed), Moment(9));
+            journal.merge(&reports("a", is_first_partial)[0], Timestamp(1));
+            journal.merge(&reports("a", !is_first_partial)[0], Timestamp(2));
+            assert_eq!(journal.merge(&ended(true, CallResult::Unknown), Timestamp(4)), []);
+            let events = journal.merge(&ended(false, CallResult::Missed), Timestamp(9));
             assert_eq!(events.iter().map(|event| event.call.result()).collect::<Vec<_>>(), [CallResult::Missed]);
         }
     }
@@ -308,8 +308,8 @@ mod tests {
         (ringing.call.whole, ended.call.whole) = (Some(Whole::default()), Some(Whole::default()));
         (ended.call.number, ended.call.is_estimated) = (String::new(), true);
         let mut journal = Journal::default();
-        journal.merge(&ringing, Moment(1));
-        let call = journal.merge(&ended, Moment(4)).pop().unwrap().call;
+        journal.merge(&ringing, Timestamp(1));
+        let call = journal.merge(&ended, Timestamp(4)).pop().unwrap().call;
         assert_eq!((call.number.as_str(), call.ended_ms), ("5101", Some(3)));
     }
 
@@ -317,13 +317,13 @@ mod tests {
     fn an_end_that_no_link_has_seen_is_an_estimate() {
         for (steps, result) in [(1, CallResult::Unknown), (2, CallResult::Answered)] {
             let mut journal = Journal::default();
-            reports("a", false)[..steps].iter().for_each(|report| drop(journal.merge(report, Moment(1))));
+            reports("a", false)[..steps].iter().for_each(|report| drop(journal.merge(report, Timestamp(1))));
             let open = journal.open[0].clone();
-            let ended = journal.end_abandoned(&open, Moment(4), Moment(9)).unwrap().call;
+            let ended = journal.end_abandoned(&open, Timestamp(4), Timestamp(9)).unwrap().call;
             assert_eq!((ended.result(), ended.is_estimated, ended.ended_ms), (result, true, Some(4)));
-            journal.forget_finished(Moment(8 + FINISHED_MS));
+            journal.forget_finished(Timestamp(8 + FINISHED_MS));
             assert_eq!(journal.finished.len(), 1, "it stops a late report for a minute after its entry");
-            journal.forget_finished(Moment(9 + FINISHED_MS));
+            journal.forget_finished(Timestamp(9 + FINISHED_MS));
             assert_eq!(journal.finished, []);
         }
     }

@@ -19,7 +19,7 @@ use super::device::is_same_number;
 use super::monitored_call::MonitoredCall;
 use super::person_id::{Address, PersonId};
 use super::whole_call::NamedParty;
-use crate::id::{Moment, SessionId};
+use crate::id::{Timestamp, SessionId};
 
 /// Ended calls in the journal of a phone, which is written for each event.
 pub const RECENT_MAX: usize = 50;
@@ -291,7 +291,7 @@ pub struct OpenCall {
     pub source: Option<Source>,
     /// When it was moved to [`Journal::finished`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub finished_at: Option<Moment>,
+    pub finished_at: Option<Timestamp>,
 }
 
 /// Describes the link that has reported an entry.
@@ -342,7 +342,7 @@ impl Journal {
     }
 
     /// Stores the present state of an entry. One that is neither new nor open has ended, and stays so.
-    pub(super) fn put(&mut self, mut open: OpenCall, is_new: bool, now: Moment) -> Vec<CallEvent> {
+    pub(super) fn put(&mut self, mut open: OpenCall, is_new: bool, now: Timestamp) -> Vec<CallEvent> {
         let mut before = None;
         if let Some(at) = self.open.iter().position(|known| known.call.id == open.call.id) {
             let known = self.open.remove(at).call;
@@ -358,11 +358,11 @@ impl Journal {
             self.open.push(open);
             return events;
         };
-        self.finish(open, Moment(ended_ms), now).call.events_since(before.as_ref())
+        self.finish(open, Timestamp(ended_ms), now).call.events_since(before.as_ref())
     }
 
     /// Ends a call that no link follows, unless one has reported it since.
-    pub fn end_abandoned(&mut self, abandoned: &OpenCall, at: Moment, now: Moment) -> Option<CallEvent> {
+    pub fn end_abandoned(&mut self, abandoned: &OpenCall, at: Timestamp, now: Timestamp) -> Option<CallEvent> {
         let index = self.open.iter().position(|open| open == abandoned)?;
         let mut open = self.open.remove(index);
         open.call.estimate_end();
@@ -393,12 +393,12 @@ impl Journal {
     }
 
     /// If the limit is about to remove a call of the last week, returns all calls that it has not returned before.
-    pub fn archive(&mut self, now: Moment) -> Option<Vec<PhoneCall>> {
+    pub fn archive(&mut self, now: Timestamp) -> Option<Vec<PhoneCall>> {
         let count = self.ended.saturating_sub(self.archived.unwrap_or(0)) as usize;
         let first = if self.has_restored { 0 } else { self.recent.len().saturating_sub(count) };
         let calls = &self.recent[first..];
         let newest_over_limit = calls.iter().rev().nth(RECENT_MAX)?;
-        if now.ms_from(Moment(newest_over_limit.last_ms())) >= WEEK_MS {
+        if now.ms_from(Timestamp(newest_over_limit.last_ms())) >= WEEK_MS {
             return None;
         }
         self.archived = Some(self.ended);
@@ -413,7 +413,7 @@ impl Journal {
         self.users = self.recent.iter().flat_map(|call| &call.users).cloned().collect();
     }
 
-    fn end(&mut self, mut call: PhoneCall, at: Moment) -> CallEvent {
+    fn end(&mut self, mut call: PhoneCall, at: Timestamp) -> CallEvent {
         call.ended_ms = Some(at.0.max(call.answered_ms.unwrap_or(call.started_ms)));
         if call.whole.is_some() {
             return CallEvent { stage: Stage::Completed, call };

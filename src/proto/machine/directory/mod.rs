@@ -18,7 +18,7 @@ use super::tel::Tel;
 
 /// Users a user list may hold.
 pub const USERS_MAX: usize = 200_000;
-/// Changed entries in [`Directory::patched`]. With more, a new user list costs less than these.
+/// Changed entries in [`UserIndex::patched`]. With more, a new user list costs less than these.
 const PATCH_MAX: usize = 1_024;
 
 /// Two entries of different users that name one station.
@@ -30,7 +30,7 @@ pub struct SharedStation {
 
 /// A row is one of the base, or after all of those one of the patch.
 #[derive(Clone, Debug, Default)]
-pub struct Directory {
+pub struct UserIndex {
     /// A changed user list shares it with the former one.
     base: Arc<Table>,
     /// Rows of the base whose users have changed since. Their present entries are in the patch.
@@ -38,7 +38,7 @@ pub struct Directory {
     patch: Arc<Table>,
 }
 
-impl Directory {
+impl UserIndex {
     /// Builds the user list from all entries, in order. `Err`: every fault. Duplicates are only reported if
     /// there is no other fault.
     pub fn new(appearances: impl IntoIterator<Item = Appearance>) -> Result<Self, Vec<EntryFault>> {

@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 
 use super::table::{Table, device_hash, hash_of, insert};
-use super::{AppearanceRef, Directory, is_chosen};
+use super::{AppearanceRef, UserIndex, is_chosen};
 use crate::machine::tel::Tel;
 
 /// Rows of different devices under one key. Two are enough to show that the number is ambiguous.
@@ -50,7 +50,7 @@ impl Key<'_> {
     }
 }
 
-impl Directory {
+impl UserIndex {
     /// Like [`Self::device_of_number`], for a parsed number. Without an extension, a line without one is
     /// preferred. `None`: several devices match, and the PBX must choose.
     pub fn device_of(&self, tel: &Tel, system: Option<&str>) -> Option<&str> {
@@ -169,7 +169,7 @@ mod tests {
     use super::*;
 
     /// The expected result, from a search of all entries.
-    fn by_looking_at_all<'a>(user_list: &'a Directory, tel: &Tel, system: Option<&str>) -> Option<&'a str> {
+    fn by_looking_at_all<'a>(user_list: &'a UserIndex, tel: &Tel, system: Option<&str>) -> Option<&'a str> {
         let there = || user_list.iter().filter(|entry| entry.system == system);
         if tel.ext.is_none()
             && let Some(entry) = there().find(|entry| entry.device.eq_ignore_ascii_case(&tel.number))
@@ -193,7 +193,7 @@ mod tests {
             let (sip, line) = (format!("sip:user{n}@contoso.com"), format!("tel:+14255550100;ext={n}"));
             Appearance::new(sip, line, n.to_string())
         };
-        let user_list = Directory::new((10_000..10_000 + USERS).map(entry)).expect("good entries");
+        let user_list = UserIndex::new((10_000..10_000 + USERS).map(entry)).expect("good entries");
         let read = |text: &str| {
             let tel = Tel::parse(text).expect("a number");
             let keys = [Key::Extension(&tel.number, tel.ext.as_deref()), Key::Number(&tel.number)];
@@ -207,7 +207,7 @@ mod tests {
         // The same without extensions: all users have the same number.
         let same =
             |n: usize| Appearance::new(format!("sip:user{n}@contoso.com"), "tel:+14255550100", format!("SEP{n}"));
-        let user_list = Directory::new((0..USERS).map(same)).expect("good entries");
+        let user_list = UserIndex::new((0..USERS).map(same)).expect("good entries");
         let tel = Tel::parse("tel:+14255550100").expect("a number");
         assert_eq!(user_list.matching_rows(Key::Extension(&tel.number, None), &tel, None).len(), DEVICES_MAX);
     }
@@ -217,7 +217,7 @@ mod tests {
         for number in 1_000..2_000 {
             let line = format!("tel:{number};ext=1");
             let entries = ["a", "b"].map(|name| Appearance::new(format!("sip:{name}@contoso.com"), &line, name));
-            let user_list = Directory::new(entries).expect("good entries");
+            let user_list = UserIndex::new(entries).expect("good entries");
             assert_eq!(user_list.device_of(&Tel::parse(&line).expect("a number"), None), None, "{line}");
         }
     }
@@ -246,7 +246,7 @@ mod tests {
                 entry.system = [None, Some("plant")][*system].map(str::to_owned);
                 entry
             };
-            let user_list = Directory::new(entries.iter().enumerate().map(appearance)).expect("good entries");
+            let user_list = UserIndex::new(entries.iter().enumerate().map(appearance)).expect("good entries");
             let system = [None, Some("plant")][system];
             let text = format!("tel:{}{}", numbers[requested.0], params(requested.1, requested.2, requested.3));
             let tel = Tel::parse(&text).expect("a number");

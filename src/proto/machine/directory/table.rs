@@ -34,7 +34,7 @@ pub(super) struct Entry {
     partition_bytes: u16,
     system_bytes: u16,
     licensed: bool,
-    /// See [`super::Directory::placed`].
+    /// See [`super::UserIndex::placed`].
     pub place: u32,
 }
 

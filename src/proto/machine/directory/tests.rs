@@ -4,11 +4,11 @@ use super::*;
 const ALICE: &str = "sip:alice@contoso.com";
 const LINE: &str = "tel:+14255550101;ext=5101";
 
-fn user_list(entries: &[(&str, &str, &str)]) -> Directory {
-    Directory::new(entries.iter().map(|(sip, line, device)| Appearance::new(*sip, *line, *device))).expect("good")
+fn user_list(entries: &[(&str, &str, &str)]) -> UserIndex {
+    UserIndex::new(entries.iter().map(|(sip, line, device)| Appearance::new(*sip, *line, *device))).expect("good")
 }
 
-fn device(user_list: &Directory, sip: &str, line: Option<&str>) -> Result<String, Refusal> {
+fn device(user_list: &UserIndex, sip: &str, line: Option<&str>) -> Result<String, Refusal> {
     user_list.appearance(sip, line).map(|appearance| appearance.device)
 }
 
@@ -33,7 +33,7 @@ fn every_refusal_has_its_case() {
         Appearance::new("sip:dora@contoso.com", "tel:73124;phone-context=dialstring", "SEP0002"),
     ];
     entries.push(Appearance { licensed: false, ..Appearance::new("sip:carl@contoso.com", "tel:+14255550103", "5103") });
-    let user_list = Directory::new(entries).expect("good");
+    let user_list = UserIndex::new(entries).expect("good");
     let refusal = |sip: &str, line: Option<&str>| user_list.appearance(sip, line).expect_err("refused");
     assert_eq!(refusal("sip:mallory@contoso.com", Some(LINE)), Refusal::UserUnknown);
     assert_eq!(refusal("not an address", Some(LINE)), Refusal::UserUnknown);
@@ -56,7 +56,7 @@ fn device_and_partition_parameters_choose_among_appearances_of_a_line() {
     let mut second = Appearance::new(ALICE, line, "SEP0002");
     second.partition = Some("BE_ANR_INT".into());
     let third = Appearance::new(ALICE, "tel:73125;phone-context=dialstring;device=SEP0003", "SEP0003");
-    let user_list = Directory::new([first, second, third]).expect("good");
+    let user_list = UserIndex::new([first, second, third]).expect("good");
     let find = |params: &str| device(&user_list, ALICE, Some(&format!("{line}{params}")));
     assert_eq!(find(";device=sep0002"), Ok("SEP0002".into()));
     assert_eq!(find(";partition=BE_BRS_INT"), Ok("SEP0001".into()));
@@ -110,7 +110,7 @@ fn devices_and_numbers_are_found_backwards() {
 
 #[test]
 fn all_faults_are_reported_at_once() {
-    let faults = Directory::new([
+    let faults = UserIndex::new([
         Appearance::new(ALICE, LINE, "5101"),
         Appearance::new("alice", "tel:+1-800-FLOWERS", " "),
         Appearance::new(ALICE, "5101", "5101"),
@@ -130,7 +130,7 @@ fn all_faults_are_reported_at_once() {
 
 #[test]
 fn the_same_entry_twice_is_a_fault_and_a_shared_station_a_remark() {
-    let twice = Directory::new([
+    let twice = UserIndex::new([
         Appearance::new(ALICE, LINE, "SEP1"),
         Appearance::new("sip:alice@Contoso.Com", LINE, "sep1"),
         Appearance::new(ALICE, LINE, "SEP2"),
@@ -160,7 +160,7 @@ fn a_device_with_its_choice_in_the_column_is_found_by_number_and_chosen_by_name(
 #[test]
 fn more_users_than_fit_are_refused() {
     let entry = |n: usize| Appearance::new(format!("sip:u{n}@contoso.com"), format!("tel:{n}"), n.to_string());
-    let faults = Directory::new((0..=USERS_MAX).map(entry)).expect_err("one too many");
+    let faults = UserIndex::new((0..=USERS_MAX).map(entry)).expect_err("one too many");
     assert_eq!(faults, [EntryFault { row: USERS_MAX, fault: Fault::TooMany }]);
 }
 
@@ -170,7 +170,7 @@ fn twenty_thousand_users_are_found_and_their_memory_is_printed() {
         let line = format!("tel:+1425555{n:05};ext={n:05}");
         Appearance::new(format!("sip:user{n:05}@contoso.com"), line, format!("{n:05}"))
     };
-    let user_list = Directory::new((10_001..30_001).map(entry)).expect("good");
+    let user_list = UserIndex::new((10_001..30_001).map(entry)).expect("good");
     for n in (10_001..30_001).step_by(997) {
         let wanted = entry(n);
         assert_eq!(user_list.appearance(&wanted.sip, Some(&wanted.line)), Ok(wanted.clone()));
@@ -195,7 +195,7 @@ fn a_chosen_phone_comes_first_and_gives_no_right_to_another_line() {
     let mut entries = ["SEP0001", "SEP0002"].map(|device| Appearance::new(ALICE, shared, device)).to_vec();
     entries.push(Appearance { licensed: false, ..Appearance::new(ALICE, "tel:5199", "5199") });
     entries.push(Appearance::new("sip:bob@contoso.com", "tel:5102", "5102"));
-    let user_list = Directory::new(entries).expect("good");
+    let user_list = UserIndex::new(entries).expect("good");
     let choice = |line: &str, device: &str| Choice::of(&Appearance::new("", line, device));
     let device = |line: Option<&str>, chosen: &Choice| {
         user_list.chosen_appearance(ALICE, line, Some(chosen)).map(|appearance| appearance.device)

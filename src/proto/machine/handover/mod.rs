@@ -11,7 +11,7 @@ use lyncpin_cluster::mutant::{Mutant, mutant};
 use serde::{Deserialize, Serialize};
 
 use super::link::Contact;
-use crate::id::Moment;
+use crate::id::Timestamp;
 
 /// Sessions stay this long after a loss. A link that reconnects at once moves nothing.
 const GRACE_MS: u64 = 1_000;
@@ -126,7 +126,7 @@ impl Report {
 }
 
 /// Whether a link that is up has stopped answering.
-pub fn is_silent(contact: Contact, now: Moment) -> bool {
+pub fn is_silent(contact: Contact, now: Timestamp) -> bool {
     contact.unanswered_since.is_some_and(|since| now.ms_from(since) >= SILENT_MS)
 }
 
@@ -134,9 +134,9 @@ pub fn is_silent(contact: Contact, now: Moment) -> bool {
 #[derive(Debug)]
 pub struct Track {
     /// The last message over a link that answers. `None`: the phone system is lost.
-    received: Option<Moment>,
+    received: Option<Timestamp>,
     /// When it was last lost or found.
-    since: Moment,
+    since: Timestamp,
     /// Losses that are not forgotten yet.
     losses: u32,
     was_served: bool,
@@ -144,12 +144,12 @@ pub struct Track {
 
 impl Track {
     /// No link is up yet.
-    pub fn new(now: Moment) -> Self {
+    pub fn new(now: Timestamp) -> Self {
         Self { received: None, since: now, losses: 0, was_served: false }
     }
 
     /// `up`: the links that are up.
-    pub fn observe(&mut self, up: impl IntoIterator<Item = Contact>, now: Moment) {
+    pub fn observe(&mut self, up: impl IntoIterator<Item = Contact>, now: Timestamp) {
         let answering = up.into_iter().filter(|contact| !is_silent(*contact, now));
         let received = answering.map(|contact| contact.received.unwrap_or(now)).max();
         match (std::mem::replace(&mut self.received, received), received) {
@@ -163,11 +163,11 @@ impl Track {
     }
 
     /// Whether it has been lost, and its hold-down is not over.
-    pub fn is_held_down(&self, now: Moment) -> bool {
+    pub fn is_held_down(&self, now: Timestamp) -> bool {
         self.was_served && !self.reach(now).is_steady()
     }
 
-    pub fn reach(&self, now: Moment) -> Reach {
+    pub fn reach(&self, now: Timestamp) -> Reach {
         let for_ms = now.ms_from(self.since);
         let Some(received) = self.received else { return Reach::Lost { for_ms } };
         let hold_ms = if self.losses == 0 { 0 } else { HOLD.delay_ms(self.losses) };
@@ -178,26 +178,26 @@ impl Track {
 /// One node's view of who reaches which phone system.
 #[derive(Debug)]
 pub struct Handover {
-    started_at: Moment,
+    started_at: Timestamp,
     local_tracks: BTreeMap<System, Track>,
     /// The last answer of each other node, and when it was requested. `None`: no node was asked yet.
-    others: Option<BTreeMap<String, (Moment, Report)>>,
+    others: Option<BTreeMap<String, (Timestamp, Report)>>,
 }
 
 impl Handover {
     /// For a node that has just started: no link is up.
-    pub fn new(systems: impl IntoIterator<Item = System>, now: Moment) -> Self {
+    pub fn new(systems: impl IntoIterator<Item = System>, now: Timestamp) -> Self {
         let lost = |system| (system, Track::new(now));
         Self { started_at: now, local_tracks: systems.into_iter().map(lost).collect(), others: None }
     }
 
     /// `up`: the links to this phone system that are up.
-    pub fn observe(&mut self, system: &System, up: impl IntoIterator<Item = Contact>, now: Moment) {
+    pub fn observe(&mut self, system: &System, up: impl IntoIterator<Item = Contact>, now: Timestamp) {
         let Some(track) = self.local_tracks.get_mut(system) else { return };
         track.observe(up, now);
     }
 
-    pub fn report(&self, takes_users: bool, now: Moment) -> Report {
+    pub fn report(&self, takes_users: bool, now: Timestamp) -> Report {
         Report {
             takes_users,
             systems: self.local_tracks.iter().map(|(name, track)| (name.clone(), track.reach(now))).collect(),
@@ -205,7 +205,7 @@ impl Handover {
     }
 
     /// Whether the other nodes must be asked. A healthy pair exchanges no reports.
-    pub fn needs_reports(&self, now: Moment) -> bool {
+    pub fn needs_reports(&self, now: Timestamp) -> bool {
         self.local_tracks.values().any(|track| !track.reach(now).is_steady())
     }
 
@@ -213,7 +213,7 @@ impl Handover {
     ///
     /// Returns the lost phone systems that have just returned at another node. Their links connect at once, so that a
     /// back-off moves no sessions after an outage of the phone system itself.
-    pub fn set_reports(&mut self, requested_at: Moment, reports: Vec<(String, Report)>) -> Vec<System> {
+    pub fn set_reports(&mut self, requested_at: Timestamp, reports: Vec<(String, Report)>) -> Vec<System> {
         let previous = self.others.take().unwrap_or_default();
         let has_returned = |system: &System| {
             reports.iter().any(|(name, report)| {
@@ -227,21 +227,21 @@ impl Handover {
         returned
     }
 
-    fn others(&self) -> impl Iterator<Item = (&str, Moment, &Report)> {
+    fn others(&self) -> impl Iterator<Item = (&str, Timestamp, &Report)> {
         self.others.iter().flatten().map(|(name, (requested_at, report))| (name.as_str(), *requested_at, report))
     }
 
     /// The node that takes this node's sessions of a phone system. `None`: they stay.
     pub fn successor(&self, system: &System) -> Option<&str> {
         let track = self.local_tracks.get(system).filter(|_| !mutant(Mutant::LinkLossIgnored))?;
-        let takes = |(_, requested_at, report): &(_, Moment, &Report)| {
+        let takes = |(_, requested_at, report): &(_, Timestamp, &Report)| {
             report.takes_users && report.reach(system).is_some_and(|to| track.reach(*requested_at).yields_to(to))
         };
         self.others().find(takes).map(|(name, ..)| name)
     }
 
     /// The node that signs in a new user of a phone system. `None`: this one.
-    pub fn node_for_sign_in(&self, system: &System, now: Moment) -> Option<&str> {
+    pub fn node_for_sign_in(&self, system: &System, now: Timestamp) -> Option<&str> {
         let rank = |reach: Reach| (reach.is_served(), reach.is_steady());
         let local_tracks = rank(self.local_tracks.get(system)?.reach(now));
         let is_better =
@@ -253,7 +253,7 @@ impl Handover {
     ///
     /// It waits only for a node that does not wait itself, so one of them is always reachable. A later loss does not
     /// count: the node then relays its requests, and the front ends keep their connections.
-    pub fn awaits_links(&self, now: Moment) -> bool {
+    pub fn awaits_links(&self, now: Timestamp) -> bool {
         let served = self.local_tracks.values().filter(|track| track.was_served).count();
         let age_ms = now.ms_from(self.started_at);
         let mut reports = self.others().map(|(_, _, report)| report);

@@ -25,11 +25,11 @@ fn report(takes_users: bool, reaches: &[Reach]) -> Report {
 
 /// A node with both phone systems that has started at 0.
 fn node() -> Handover {
-    Handover::new([OFFICE, plant()], Moment(0))
+    Handover::new([OFFICE, plant()], Timestamp(0))
 }
 
 fn set_link(node: &mut Handover, system: &System, is_up: bool, at: u64) {
-    node.observe(system, is_up.then_some(Contact { received: Some(Moment(at)), unanswered_since: None }), Moment(at));
+    node.observe(system, is_up.then_some(Contact { received: Some(Timestamp(at)), unanswered_since: None }), Timestamp(at));
 }
 
 /// Both phone systems are up from 0. The office's link then goes down and up at these times.
@@ -42,7 +42,7 @@ fn node_with_changes(times: &[u64]) -> Handover {
 }
 
 fn answer(node: &mut Handover, at: u64, report: Option<Report>) -> Vec<System> {
-    node.set_reports(Moment(at), report.map(|report| ("node2".to_owned(), report)).into_iter().collect())
+    node.set_reports(Timestamp(at), report.map(|report| ("node2".to_owned(), report)).into_iter().collect())
 }
 
 #[test]
@@ -93,8 +93,8 @@ fn a_report_from_before_the_loss_moves_nothing() {
 
 #[test]
 fn a_phone_system_is_lost_when_no_link_answers() {
-    let link = |received, asked: Option<u64>| Contact { received, unanswered_since: asked.map(Moment) };
-    let (silent, asked) = (link(Some(Moment(0)), Some(8_500)), link(Some(Moment(4_000)), Some(8_501)));
+    let link = |received, asked: Option<u64>| Contact { received, unanswered_since: asked.map(Timestamp) };
+    let (silent, asked) = (link(Some(Timestamp(0)), Some(8_500)), link(Some(Timestamp(4_000)), Some(8_501)));
     for (case, up, reach) in [
         ("no link is up", vec![], lost(0)),
         ("its only link is silent", vec![silent], lost(0)),
@@ -103,14 +103,14 @@ fn a_phone_system_is_lost_when_no_link_answers() {
         ("it answers no heartbeats at all", vec![link(None, None)], served(10_000, 0, 0)),
     ] {
         let mut node = node_with_changes(&[]);
-        node.observe(&OFFICE, up, Moment(10_000));
-        assert_eq!(node.report(true, Moment(10_000)).reach(&OFFICE), Some(reach), "{case}");
+        node.observe(&OFFICE, up, Timestamp(10_000));
+        assert_eq!(node.report(true, Timestamp(10_000)).reach(&OFFICE), Some(reach), "{case}");
     }
 }
 
 #[test]
 fn the_hold_down_doubles_with_each_loss_and_is_forgotten() {
-    let hold_after = |times: &[u64]| match node_with_changes(times).report(true, Moment(u64::MAX)).reach(&OFFICE) {
+    let hold_after = |times: &[u64]| match node_with_changes(times).report(true, Timestamp(u64::MAX)).reach(&OFFICE) {
         Some(Reach::Served { hold_ms, .. }) => hold_ms,
         other => panic!("{other:?}"),
     };
@@ -126,7 +126,7 @@ fn moves(is_up: impl Fn(usize, u64) -> bool) -> usize {
     let (mut owner, mut moves) = (0, 0);
     for at in (250..600_000).step_by(250) {
         nodes.iter_mut().enumerate().for_each(|(n, node)| set_link(node, &OFFICE, is_up(n, at), at));
-        let other = nodes[1 - owner].report(true, Moment(at));
+        let other = nodes[1 - owner].report(true, Timestamp(at));
         answer(&mut nodes[owner], at, Some(other));
         if nodes[owner].successor(&OFFICE).is_some() {
             (owner, moves) = (1 - owner, moves + 1);
@@ -160,9 +160,9 @@ fn a_sign_in_goes_to_the_node_with_the_better_link() {
     ] {
         let mut node = node_with_changes(own);
         answer(&mut node, 10_000, other.clone());
-        let both = [OFFICE, plant()].map(|system| node.node_for_sign_in(&system, Moment(10_000)));
+        let both = [OFFICE, plant()].map(|system| node.node_for_sign_in(&system, Timestamp(10_000)));
         assert_eq!(both, [goes_to, None], "{own:?} {other:?}");
-        assert_eq!(node.needs_reports(Moment(10_000)), own != steady);
+        assert_eq!(node.needs_reports(Timestamp(10_000)), own != steady);
     }
 }
 
@@ -184,13 +184,13 @@ fn a_started_node_waits_for_its_links_while_another_node_serves() {
     ] {
         let mut node = node();
         [OFFICE, plant()].iter().take(links_up).for_each(|system| set_link(&mut node, system, true, 1));
-        assert_eq!(node.awaits_links(Moment(at)), links_up < 2, "{case}, before the first question");
+        assert_eq!(node.awaits_links(Timestamp(at)), links_up < 2, "{case}, before the first question");
         answer(&mut node, at, other);
-        assert_eq!(node.awaits_links(Moment(at)), waits, "{case}");
+        assert_eq!(node.awaits_links(Timestamp(at)), waits, "{case}");
     }
     let mut node = node_with_changes(&[1]);
     answer(&mut node, 2, both);
-    assert!(!node.awaits_links(Moment(2)), "a later loss");
+    assert!(!node.awaits_links(Timestamp(2)), "a later loss");
 }
 
 #[test]

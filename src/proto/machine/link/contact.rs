@@ -1,7 +1,7 @@
 //! Whether a link that is up still answers. A pair needs this earlier than missed heartbeats end the connection.
 
 use super::{DownReason, Effect, Link, State};
-use crate::id::Moment;
+use crate::id::Timestamp;
 
 /// The status sends no heartbeat on a link that has been idle for less than this.
 const IDLE_MIN_MS: u64 = 2_500;
@@ -12,13 +12,13 @@ const OVERDUE_MS: u64 = 1_800;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Contact {
     /// The last message. `None`: this phone system answers no heartbeats, so an idle link shows nothing.
-    pub received: Option<Moment>,
+    pub received: Option<Timestamp>,
     /// The first heartbeat since the last message.
-    pub unanswered_since: Option<Moment>,
+    pub unanswered_since: Option<Timestamp>,
 }
 
 impl Contact {
-    pub fn misses_heartbeat(self, now: Moment) -> bool {
+    pub fn misses_heartbeat(self, now: Timestamp) -> bool {
         self.received.is_some() && self.unanswered_since.is_some_and(|since| now.ms_from(since) >= OVERDUE_MS)
     }
 }
@@ -41,21 +41,21 @@ impl Link {
     }
 
     /// An additional heartbeat, unless one is unanswered. It does not count towards `heartbeat_misses_max`.
-    pub fn probe(&mut self, now: Moment) -> Option<Effect> {
+    pub fn probe(&mut self, now: Timestamp) -> Option<Effect> {
         let is_due = matches!(&self.state, State::Up { keep_alive, .. } if keep_alive.unanswered_since.is_none());
         if is_due { self.heartbeat(now) } else { None }
     }
 
     /// An early heartbeat for the status. Without an answer the link [is overdue](Self::is_overdue), but it is neither
     /// closed nor handed over any sooner.
-    pub fn ping_if_idle(&mut self, now: Moment) -> Option<Effect> {
+    pub fn ping_if_idle(&mut self, now: Timestamp) -> Option<Effect> {
         let State::Up { keep_alive, .. } = &self.state else { return None };
         let is_idle = now.ms_from(keep_alive.received_at) >= IDLE_MIN_MS.max(self.timing.heartbeat_ms / 4);
         if is_idle && keep_alive.awaited_since.is_none() { self.ping(now) } else { None }
     }
 
     /// Whether the link is up, and the answer to a heartbeat is late.
-    pub fn is_overdue(&self, now: Moment) -> bool {
+    pub fn is_overdue(&self, now: Timestamp) -> bool {
         let State::Up { keep_alive, .. } = &self.state else { return false };
         let is_late = keep_alive.awaited_since.is_some_and(|since| now.ms_from(since) >= OVERDUE_MS);
         is_late && (self.quirks.answers_heartbeat || keep_alive.is_unresponsive)

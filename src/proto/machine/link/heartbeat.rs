@@ -1,6 +1,6 @@
 //! Heartbeat: tests a silent connection, and reports it as failed after too many missed answers.
 
-use crate::id::Moment;
+use crate::id::Timestamp;
 
 /// Heartbeat of one connection. Everything received counts as an answer, so a busy link sends no heartbeats. A frozen
 /// PBX, whose kernel keeps the connection open, is detected after `(misses_max + 1) * interval_ms` of silence. Each
@@ -9,9 +9,9 @@ use crate::id::Moment;
 pub struct Heartbeat {
     interval_ms: u64,
     misses_max: u32,
-    due: Moment,
+    due: Timestamp,
     unanswered: u32,
-    requested_at: Option<Moment>,
+    requested_at: Option<Timestamp>,
 }
 
 /// The action that the heartbeat's timer requires.
@@ -26,7 +26,7 @@ pub enum Beat {
 }
 
 impl Heartbeat {
-    pub(crate) fn new(interval_ms: u64, misses_max: u32, now: Moment) -> Self {
+    pub(crate) fn new(interval_ms: u64, misses_max: u32, now: Timestamp) -> Self {
         let interval_ms = interval_ms.max(1);
         Self {
             interval_ms,
@@ -37,22 +37,22 @@ impl Heartbeat {
         }
     }
 
-    pub(crate) fn received(&mut self, now: Moment) {
+    pub(crate) fn received(&mut self, now: Timestamp) {
         self.due = now.after_ms(self.interval_ms);
         self.unanswered = 0;
     }
 
     /// A heartbeat was answered. Returns the round-trip time in ms, if one was open.
-    pub(crate) fn answered(&mut self, now: Moment) -> Option<u64> {
+    pub(crate) fn answered(&mut self, now: Timestamp) -> Option<u64> {
         self.requested_at.take().map(|requested_at| now.ms_from(requested_at))
     }
 
     /// A request was sent for another reason than silence. Its round-trip time is measured too.
-    pub(crate) fn sent(&mut self, now: Moment) {
+    pub(crate) fn sent(&mut self, now: Timestamp) {
         self.requested_at = Some(now);
     }
 
-    pub(crate) fn beat(&mut self, now: Moment) -> Beat {
+    pub(crate) fn beat(&mut self, now: Timestamp) -> Beat {
         if now < self.due {
             return Beat::Quiet;
         }
@@ -65,7 +65,7 @@ impl Heartbeat {
         Beat::Send
     }
 
-    pub(crate) fn deadline(&self) -> Moment {
+    pub(crate) fn deadline(&self) -> Timestamp {
         self.due
     }
 }
@@ -76,33 +76,33 @@ mod tests {
 
     #[test]
     fn three_missed_answers_are_a_failure_and_any_message_counts_as_one() {
-        let mut heartbeat = Heartbeat::new(100, 3, Moment(0));
-        assert_eq!(heartbeat.beat(Moment(99)), Beat::Quiet);
+        let mut heartbeat = Heartbeat::new(100, 3, Timestamp(0));
+        assert_eq!(heartbeat.beat(Timestamp(99)), Beat::Quiet);
         for at in [100, 200, 300] {
-            assert_eq!(heartbeat.beat(Moment(at)), Beat::Send);
+            assert_eq!(heartbeat.beat(Timestamp(at)), Beat::Send);
         }
-        assert_eq!(heartbeat.clone().beat(Moment(400)), Beat::Dead);
-        heartbeat.received(Moment(399));
-        assert_eq!(heartbeat.beat(Moment(400)), Beat::Quiet);
-        assert_eq!(heartbeat.deadline(), Moment(499));
+        assert_eq!(heartbeat.clone().beat(Timestamp(400)), Beat::Dead);
+        heartbeat.received(Timestamp(399));
+        assert_eq!(heartbeat.beat(Timestamp(400)), Beat::Quiet);
+        assert_eq!(heartbeat.deadline(), Timestamp(499));
     }
 
     #[test]
     fn a_resumed_node_sends_a_heartbeat_before_it_fails_the_link() {
-        let mut heartbeat = Heartbeat::new(100, 1, Moment(0));
-        assert_eq!(heartbeat.beat(Moment(100)), Beat::Send);
-        let mut heartbeat = Heartbeat::new(100, 1, Moment(0));
-        assert_eq!(heartbeat.beat(Moment(9_000)), Beat::Send);
-        assert_eq!(heartbeat.beat(Moment(9_000)), Beat::Quiet);
-        assert_eq!(heartbeat.beat(Moment(9_100)), Beat::Dead);
+        let mut heartbeat = Heartbeat::new(100, 1, Timestamp(0));
+        assert_eq!(heartbeat.beat(Timestamp(100)), Beat::Send);
+        let mut heartbeat = Heartbeat::new(100, 1, Timestamp(0));
+        assert_eq!(heartbeat.beat(Timestamp(9_000)), Beat::Send);
+        assert_eq!(heartbeat.beat(Timestamp(9_000)), Beat::Quiet);
+        assert_eq!(heartbeat.beat(Timestamp(9_100)), Beat::Dead);
     }
 
     #[test]
     fn a_busy_link_asks_nothing() {
-        let mut heartbeat = Heartbeat::new(100, 3, Moment(0));
+        let mut heartbeat = Heartbeat::new(100, 3, Timestamp(0));
         for at in (0..10_000).step_by(99) {
-            assert_eq!(heartbeat.beat(Moment(at)), Beat::Quiet);
-            heartbeat.received(Moment(at));
+            assert_eq!(heartbeat.beat(Timestamp(at)), Beat::Quiet);
+            heartbeat.received(Timestamp(at));
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Timers of a link: heartbeats, the application session's timer, and time-outs.
 
 use super::{Beat, DownReason, Effect, Heartbeat, Jitter, Link, LinkRequest, LinkTiming, ServiceKind, State};
-use crate::id::Moment;
+use crate::id::Timestamp;
 use crate::machine::service_request::LinkFailed;
 
 /// Keep-alive state of a logged-in connection.
@@ -9,19 +9,19 @@ use crate::machine::service_request::LinkFailed;
 pub(super) struct KeepAlive {
     pub(super) heartbeat: Heartbeat,
     /// When to extend the application session; `None`: it does not expire.
-    reset_at: Option<Moment>,
+    reset_at: Option<Timestamp>,
     duration_ms: u64,
     /// A service other than SnapshotCall has timed out, and nothing was received since.
     pub(super) is_unresponsive: bool,
-    pub(super) received_at: Moment,
+    pub(super) received_at: Timestamp,
     /// The first heartbeat since `received_at`.
-    pub(super) unanswered_since: Option<Moment>,
+    pub(super) unanswered_since: Option<Timestamp>,
     /// The time of the first heartbeat since `received_at`, including the heartbeats that only serve the status.
-    pub(super) awaited_since: Option<Moment>,
+    pub(super) awaited_since: Option<Timestamp>,
 }
 
 impl KeepAlive {
-    pub(super) fn new(timing: &LinkTiming, now: Moment) -> Self {
+    pub(super) fn new(timing: &LinkTiming, now: Timestamp) -> Self {
         let heartbeat = Heartbeat::new(timing.heartbeat_ms, timing.heartbeat_misses_max, now);
         Self {
             heartbeat,
@@ -35,12 +35,12 @@ impl KeepAlive {
     }
 
     /// Extends the session after half of the granted time, as other CSTA clients do (ECMA-354 does not specify it).
-    pub(super) fn granted(&mut self, duration_ms: u64, now: Moment) {
+    pub(super) fn granted(&mut self, duration_ms: u64, now: Timestamp) {
         self.duration_ms = duration_ms;
         self.reset_at = (duration_ms > 0).then(|| now.after_ms((duration_ms / 2).max(1)));
     }
 
-    pub(super) fn received(&mut self, now: Moment) {
+    pub(super) fn received(&mut self, now: Timestamp) {
         self.heartbeat.received(now);
         self.is_unresponsive = false;
         self.received_at = now;
@@ -48,14 +48,14 @@ impl KeepAlive {
         self.awaited_since = None;
     }
 
-    pub(super) fn deadline(&self) -> Moment {
+    pub(super) fn deadline(&self) -> Timestamp {
         let heartbeat_at = self.heartbeat.deadline();
         heartbeat_at.min(self.reset_at.unwrap_or(heartbeat_at))
     }
 }
 
 impl Link {
-    pub(super) fn tick(&mut self, now: Moment, jitter: Jitter) -> Vec<Effect> {
+    pub(super) fn tick(&mut self, now: Timestamp, jitter: Jitter) -> Vec<Effect> {
         let mut effects = self.expire(now);
         effects.extend(self.log_out_when_idle(now));
         match &mut self.state {
@@ -82,7 +82,7 @@ impl Link {
     }
 
     /// Completes every service that has timed out.
-    fn expire(&mut self, now: Moment) -> Vec<Effect> {
+    fn expire(&mut self, now: Timestamp) -> Vec<Effect> {
         let mut effects = Vec::new();
         let mut wants_heartbeat = false;
         while let Some((invoke_id, kind)) = self.open.take_expired(now) {
@@ -99,7 +99,7 @@ impl Link {
         effects
     }
 
-    fn keep_alive(&mut self, now: Moment, jitter: Jitter) -> Vec<Effect> {
+    fn keep_alive(&mut self, now: Timestamp, jitter: Jitter) -> Vec<Effect> {
         let heartbeat_ms = self.timing.heartbeat_ms.max(1);
         let query_due = match &mut self.state {
             State::Syncing { next_query, .. } if *next_query <= now => {
@@ -137,13 +137,13 @@ impl Link {
         effects
     }
 
-    pub(super) fn heartbeat(&mut self, now: Moment) -> Option<Effect> {
+    pub(super) fn heartbeat(&mut self, now: Timestamp) -> Option<Effect> {
         self.keep_alive_mut()?.unanswered_since.get_or_insert(now);
         self.ping(now)
     }
 
     /// A request that this phone system answers: for its status, or else for a longer session.
-    pub(super) fn ping(&mut self, now: Moment) -> Option<Effect> {
+    pub(super) fn ping(&mut self, now: Timestamp) -> Option<Effect> {
         let hides_status = self.quirks.answers_status == Some(false);
         let keep_alive = self.keep_alive_mut()?;
         keep_alive.heartbeat.sent(now);
@@ -154,7 +154,7 @@ impl Link {
         Some(Effect::LinkRequest(LinkRequest::QueryStatus))
     }
 
-    pub(super) fn heartbeat_answered(&mut self, now: Moment) {
+    pub(super) fn heartbeat_answered(&mut self, now: Timestamp) {
         self.quirks.answers_heartbeat = true;
         self.snapshot_support.heartbeat_answered();
         if let Some(keep_alive) = self.keep_alive_mut()

@@ -2,10 +2,10 @@
 
 use super::keep_alive::KeepAlive;
 use super::{DownReason, Effect, Jitter, Link, LinkRequest, State, SystemStatus};
-use crate::id::Moment;
+use crate::id::Timestamp;
 
 impl Link {
-    pub(super) fn connected(&mut self, generation: u64, now: Moment) -> Vec<Effect> {
+    pub(super) fn connected(&mut self, generation: u64, now: Timestamp) -> Vec<Effect> {
         if generation != self.generation || !matches!(self.state, State::Connecting { .. }) {
             return vec![Effect::Disconnect { generation }];
         }
@@ -16,7 +16,7 @@ impl Link {
 
     /// The log-in timed out. A phone system that has reported on its own that it is in service needs no
     /// application session.
-    pub(super) fn login_unanswered(&mut self, now: Moment, jitter: Jitter) -> Vec<Effect> {
+    pub(super) fn login_unanswered(&mut self, now: Timestamp, jitter: Jitter) -> Vec<Effect> {
         if matches!(self.state, State::Authenticating { is_in_service: true, .. }) {
             self.quirks.ignores_login = true;
             return self.come_up(KeepAlive::new(&self.timing, now), false, now);
@@ -24,7 +24,7 @@ impl Link {
         self.lose(DownReason::LoginTimedOut, now, jitter)
     }
 
-    pub(super) fn granted(&mut self, duration_ms: u64, resumed: bool, now: Moment) -> Vec<Effect> {
+    pub(super) fn granted(&mut self, duration_ms: u64, resumed: bool, now: Timestamp) -> Vec<Effect> {
         self.quirks.ignores_login = false;
         self.rest.accepted();
         if !matches!(self.state, State::Authenticating { .. }) {
@@ -57,7 +57,7 @@ impl Link {
 
     /// No status was received in time. A granted session is enough to serve, unless the phone system has reported
     /// that it is out of service, or has answered such requests before. Then the link waits, and reports this once.
-    pub(super) fn status_overdue(&mut self, now: Moment) -> Vec<Effect> {
+    pub(super) fn status_overdue(&mut self, now: Timestamp) -> Vec<Effect> {
         let State::Syncing { until, is_out_of_service, .. } = &mut self.state else { return Vec::new() };
         let reason = if *is_out_of_service {
             self.last_down_reason.clone().unwrap_or(DownReason::SystemNotInService)
@@ -72,7 +72,7 @@ impl Link {
         vec![Effect::Waiting { reason }]
     }
 
-    pub(super) fn status(&mut self, status: SystemStatus, now: Moment, jitter: Jitter) -> Vec<Effect> {
+    pub(super) fn status(&mut self, status: SystemStatus, now: Timestamp, jitter: Jitter) -> Vec<Effect> {
         let serves = matches!(status, SystemStatus::Usable | SystemStatus::Lossy);
         match &mut self.state {
             State::Authenticating { is_in_service, .. } => {
@@ -95,7 +95,7 @@ impl Link {
         }
     }
 
-    fn synced(&mut self, now: Moment) -> Vec<Effect> {
+    fn synced(&mut self, now: Timestamp) -> Vec<Effect> {
         match std::mem::replace(&mut self.state, State::Down { next_try: None }) {
             State::Syncing { keep_alive, resumed, .. } => self.come_up(keep_alive, resumed, now),
             other => {
@@ -106,7 +106,7 @@ impl Link {
     }
 
     /// Every session now takes a snapshot, which shows what was lost in the meantime.
-    fn come_up(&mut self, keep_alive: KeepAlive, resumed: bool, now: Moment) -> Vec<Effect> {
+    fn come_up(&mut self, keep_alive: KeepAlive, resumed: bool, now: Timestamp) -> Vec<Effect> {
         self.state = State::Up { keep_alive, since: now };
         vec![Effect::Up { generation: self.generation, resumed }]
     }

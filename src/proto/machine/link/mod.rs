@@ -27,7 +27,7 @@ use self::keep_alive::KeepAlive;
 use self::silence::SnapshotSupport;
 use super::service_request::LinkFailed;
 use crate::csta::{Failure, Outcome};
-use crate::id::Moment;
+use crate::id::Timestamp;
 
 /// See [`Link::expect_quick_restarts`].
 const QUICK_RETRY_MS: u64 = 500;
@@ -92,33 +92,33 @@ struct Quirks {
 enum State {
     /// `None`: no attempt to connect.
     Down {
-        next_try: Option<Moment>,
+        next_try: Option<Timestamp>,
     },
     Connecting {
-        until: Moment,
+        until: Timestamp,
     },
     Authenticating {
-        until: Moment,
+        until: Timestamp,
         /// The system has reported that it is in service, before any answer to the log-in.
         is_in_service: bool,
     },
     /// The session is granted, and the status is not known yet.
     Syncing {
         keep_alive: KeepAlive,
-        next_query: Moment,
+        next_query: Timestamp,
         /// At this time the link serves without a status, or reports why it waits. `None`: it has reported that.
-        until: Option<Moment>,
+        until: Option<Timestamp>,
         /// The phone system has reported that it is out of service.
         is_out_of_service: bool,
         resumed: bool,
     },
     Up {
         keep_alive: KeepAlive,
-        since: Moment,
+        since: Timestamp,
     },
     Draining {
         keep_alive: KeepAlive,
-        until: Moment,
+        until: Timestamp,
         is_logging_out: bool,
     },
 }
@@ -189,7 +189,7 @@ impl Link {
         self.last_down_reason.as_ref()
     }
 
-    pub fn next_try(&self) -> Option<Moment> {
+    pub fn next_try(&self) -> Option<Timestamp> {
         match self.state {
             State::Down { next_try } => next_try,
             _ => None,
@@ -205,7 +205,7 @@ impl Link {
     }
 
     /// When `step` must be called with `Tick`.
-    pub fn deadline(&self) -> Option<Moment> {
+    pub fn deadline(&self) -> Option<Timestamp> {
         let of_state = match &self.state {
             State::Down { next_try } => *next_try,
             State::Connecting { until } | State::Authenticating { until, .. } => Some(*until),
@@ -238,7 +238,7 @@ impl Link {
     }
 
     /// Accepts every input in every state. The effects must be carried out in order.
-    pub fn step(&mut self, input: Input, now: Moment, jitter: Jitter) -> Vec<Effect> {
+    pub fn step(&mut self, input: Input, now: Timestamp, jitter: Jitter) -> Vec<Effect> {
         match input {
             Input::Start => self.start(now),
             Input::Drain => self.drain(now, jitter),
@@ -260,7 +260,7 @@ impl Link {
         }
     }
 
-    fn start(&mut self, now: Moment) -> Vec<Effect> {
+    fn start(&mut self, now: Timestamp) -> Vec<Effect> {
         match &mut self.state {
             // Also during a back-off or a rest: the sender of `Start` has seen a change.
             State::Down { .. } => {
@@ -279,7 +279,7 @@ impl Link {
         }
     }
 
-    fn drain(&mut self, now: Moment, jitter: Jitter) -> Vec<Effect> {
+    fn drain(&mut self, now: Timestamp, jitter: Jitter) -> Vec<Effect> {
         let old = std::mem::replace(&mut self.state, State::Down { next_try: None });
         match old {
             // Also during a back-off.
@@ -302,7 +302,7 @@ impl Link {
         }
     }
 
-    fn connect(&mut self, now: Moment) -> Vec<Effect> {
+    fn connect(&mut self, now: Timestamp) -> Vec<Effect> {
         self.generation += 1;
         self.snapshot_support.new_generation();
         self.state = State::Connecting { until: now.after_ms(self.timing.connect_timeout_ms.max(1)) };
@@ -310,7 +310,7 @@ impl Link {
     }
 
     /// Takes the link down from any state: completes open services, reports the reason, begins the back-off.
-    fn lose(&mut self, error: DownReason, now: Moment, jitter: Jitter) -> Vec<Effect> {
+    fn lose(&mut self, error: DownReason, now: Timestamp, jitter: Jitter) -> Vec<Effect> {
         let mut effects = vec![Effect::Disconnect { generation: self.generation }];
         for invoke_id in self.open.take_all() {
             effects.push(Effect::Complete { invoke_id, result: Err(LinkFailed::Lost) });
@@ -350,7 +350,7 @@ impl Link {
         Backoff { first_ms, ceiling_ms }.delay_ms(self.tries.saturating_add(1))
     }
 
-    fn received(&mut self, received: Received, now: Moment, jitter: Jitter) -> Vec<Effect> {
+    fn received(&mut self, received: Received, now: Timestamp, jitter: Jitter) -> Vec<Effect> {
         let is_malformed = matches!(&received, Received::Unreadable { error, .. } if !error.is_well_formed);
         if !is_malformed && let Some(keep_alive) = self.keep_alive_mut() {
             keep_alive.received(now);
@@ -401,7 +401,7 @@ impl Link {
         }
     }
 
-    fn request(&mut self, invoke_id: InvokeId, kind: ServiceKind, timeout_ms: u64, now: Moment) -> Vec<Effect> {
+    fn request(&mut self, invoke_id: InvokeId, kind: ServiceKind, timeout_ms: u64, now: Timestamp) -> Vec<Effect> {
         let is_up = matches!(self.state, State::Up { .. });
         if !is_up || self.open.len() >= self.timing.outstanding_max {
             return vec![Effect::Complete { invoke_id, result: Err(LinkFailed::NotSent) }];
@@ -416,7 +416,7 @@ impl Link {
     }
 
     /// Completes a request that is still open. Any other was completed before.
-    fn complete(&mut self, invoke_id: InvokeId, result: Result<Outcome, LinkFailed>, now: Moment) -> Vec<Effect> {
+    fn complete(&mut self, invoke_id: InvokeId, result: Result<Outcome, LinkFailed>, now: Timestamp) -> Vec<Effect> {
         let Some(kind) = self.open.take(invoke_id) else { return Vec::new() };
         if kind == ServiceKind::CallSnapshot && result.is_ok() {
             self.snapshot_support.note_answer();
@@ -426,7 +426,7 @@ impl Link {
         effects
     }
 
-    fn log_out_when_idle(&mut self, now: Moment) -> Vec<Effect> {
+    fn log_out_when_idle(&mut self, now: Timestamp) -> Vec<Effect> {
         match &mut self.state {
             State::Draining { is_logging_out, until, .. } if !*is_logging_out && self.open.is_empty() => {
                 *is_logging_out = true;

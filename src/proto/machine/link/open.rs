@@ -4,17 +4,17 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::io::InvokeId;
 use super::silence::ServiceKind;
-use crate::id::Moment;
+use crate::id::Timestamp;
 
 /// Invoke ids by deadline. Each invoke id is removed exactly once.
 #[derive(Debug, Default)]
 pub struct OpenInvokes {
-    open: BTreeMap<InvokeId, (Moment, ServiceKind)>,
-    order: BTreeSet<(Moment, InvokeId)>,
+    open: BTreeMap<InvokeId, (Timestamp, ServiceKind)>,
+    order: BTreeSet<(Timestamp, InvokeId)>,
 }
 
 impl OpenInvokes {
-    pub(crate) fn put(&mut self, invoke_id: InvokeId, kind: ServiceKind, deadline: Moment) {
+    pub(crate) fn put(&mut self, invoke_id: InvokeId, kind: ServiceKind, deadline: Timestamp) {
         self.take(invoke_id);
         self.open.insert(invoke_id, (deadline, kind));
         self.order.insert((deadline, invoke_id));
@@ -32,7 +32,7 @@ impl OpenInvokes {
     }
 
     /// Removes an expired invoke id, the one with the earliest deadline first.
-    pub(crate) fn take_expired(&mut self, now: Moment) -> Option<(InvokeId, ServiceKind)> {
+    pub(crate) fn take_expired(&mut self, now: Timestamp) -> Option<(InvokeId, ServiceKind)> {
         let (deadline, invoke_id) = *self.order.first()?;
         if deadline > now {
             return None;
@@ -46,7 +46,7 @@ impl OpenInvokes {
         std::mem::take(&mut self.open).into_keys().collect()
     }
 
-    pub(crate) fn deadline(&self) -> Option<Moment> {
+    pub(crate) fn deadline(&self) -> Option<Timestamp> {
         self.order.first().map(|(deadline, _)| *deadline)
     }
 

@@ -5,7 +5,7 @@
 use lyncpin_cluster::backoff::Backoff;
 
 use super::{DownReason, Link, LoginRefusal, State};
-use crate::id::Moment;
+use crate::id::Timestamp;
 
 /// A phone system that has just started may refuse a right password.
 const SHORT_MS: u64 = 60_000;
@@ -60,7 +60,7 @@ impl Link {
     }
 
     /// The end of the rest after a refused password. [`Input::Start`](super::Input::Start) ends it early.
-    pub fn rests_until(&self) -> Option<Moment> {
+    pub fn rests_until(&self) -> Option<Timestamp> {
         let State::Down { next_try } = self.state else { return None };
         let reason = self.last_down_reason.as_ref()?;
         if self.may_lock_account(reason) { next_try } else { None }

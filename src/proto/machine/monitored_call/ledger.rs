@@ -15,7 +15,7 @@ use std::collections::BTreeMap;
 use super::leg::{Departure, IDS_MAX};
 use super::part::Part;
 use super::{Check, LegReport, MonitoredCall, CallBackDecision};
-use crate::id::Moment;
+use crate::id::Timestamp;
 use crate::machine::call_journal::{CallEvent, Journal, OpenCall, PhoneCall};
 use crate::machine::device::is_same_number;
 use crate::machine::transaction::fingerprint;
@@ -99,7 +99,7 @@ impl<'a> Ledger<'a> {
     ///
     /// The trunk has chosen the entry from a copy of the journals that lacks the queued reports. If those show a second
     /// call that matches, the answer counts for neither.
-    pub fn answer_in_lync(&mut self, key: &str, entry_id: &str, now: Moment) {
+    pub fn answer_in_lync(&mut self, key: &str, entry_id: &str, now: Timestamp) {
         let Some(mut call) = self.call(key) else { return };
         let written = entries(&call);
         let Some(part) = call.parts.iter_mut().rfind(|part| part.entry.id == entry_id) else { return };
@@ -166,7 +166,7 @@ impl<'a> Ledger<'a> {
 
     /// Makes one call of two. The outside caller's continues, or else the older one. The other is completed, and its
     /// running parts change their key.
-    fn join(&mut self, one: MonitoredCall, other: MonitoredCall, now: Moment) -> MonitoredCall {
+    fn join(&mut self, one: MonitoredCall, other: MonitoredCall, now: Timestamp) -> MonitoredCall {
         let (mut call, joined) = if one.rank() < other.rank() { (one, other) } else { (other, one) };
         if self.call(&joined.key).is_some() {
             self.remove(&joined);
@@ -189,7 +189,7 @@ impl<'a> Ledger<'a> {
     }
 
     /// Decides, and writes the call with its changed entries. `written`: the entries that the journals have.
-    fn store(&mut self, mut call: MonitoredCall, written: &[PhoneCall], now: Moment) {
+    fn store(&mut self, mut call: MonitoredCall, written: &[PhoneCall], now: Timestamp) {
         let decision = call.decide(now);
 
         for part in &mut call.parts {
@@ -226,7 +226,7 @@ impl<'a> Ledger<'a> {
     }
 
     /// Writes `call.completed` once. `joined`: the key of the call that continues this one, or empty.
-    fn complete(&mut self, call: &MonitoredCall, joined: &str, now: Moment) {
+    fn complete(&mut self, call: &MonitoredCall, joined: &str, now: Timestamp) {
         if !call.is_completed
             && let Some(entry) = call.completion(joined, now)
         {

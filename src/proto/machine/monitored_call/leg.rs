@@ -17,7 +17,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::csta::{DeviceRef, EventBody, LocalState};
-use crate::id::Moment;
+use crate::id::Timestamp;
 use crate::machine::call::{Call, PARTIES_MAX};
 use crate::machine::call_journal::result::{CallFailure, is_answered_elsewhere};
 use crate::machine::device::{address_or_empty, is_address, is_same_number};
@@ -94,8 +94,8 @@ pub struct Leg {
     pub(super) is_abandoned_on_hold: bool,
     /// A client has rejected or deflected the ringing call.
     pub(super) is_declined: bool,
-    pub(super) started_at: Moment,
-    pub(super) answered_at: Option<Moment>,
+    pub(super) started_at: Timestamp,
+    pub(super) answered_at: Option<Timestamp>,
     pub(super) failure: Option<CallFailure>,
     pub(super) departure: Option<Departure>,
 }
@@ -106,12 +106,12 @@ pub(super) struct Context<'a> {
     pub numbers: Numbers<'a>,
     /// The monitored phone, as the translated events name it.
     pub line: &'a str,
-    pub now: Moment,
+    pub now: Timestamp,
 }
 
 impl Context<'_> {
     fn is_colleague(&self, party: &str) -> bool {
-        is_address(party) && self.numbers.directory.device_of_number(party, self.numbers.system).is_some()
+        is_address(party) && self.numbers.user_index.device_of_number(party, self.numbers.system).is_some()
     }
 
     /// Whether a translated party is neither a listed phone nor another extension.
@@ -381,7 +381,7 @@ impl Leg {
         self.answer(cx.now);
     }
 
-    fn answer(&mut self, now: Moment) {
+    fn answer(&mut self, now: Timestamp) {
         self.answered_at.get_or_insert(now);
         self.failure = None;
     }

@@ -22,7 +22,7 @@ pub use self::ledger::{Draft, Ledger, journal_of_call};
 pub use self::leg::Leg;
 pub use self::tracker::PhoneTracker;
 pub use self::whole::{MonitoredCall, CallBackDecision};
-use crate::id::Moment;
+use crate::id::Timestamp;
 
 /// Two links receive one step of a call within this time, unless one of them is disturbed.
 const SKEW_MS: u64 = 500;
@@ -49,12 +49,12 @@ pub struct LegReport {
     /// See [`PhoneCall::history_users`](super::call_journal::PhoneCall::history_users).
     pub history_users: Vec<String>,
     /// The link cannot have seen a call that has left the phone before this time.
-    pub monitored_since: Moment,
+    pub monitored_since: Timestamp,
     /// A snapshot has shown the link all earlier calls of the phone, so it cannot have missed the ringing of a new one.
     pub has_snapshot: bool,
     /// The node's former gateway could not write the report, so it may be very late.
     pub is_inherited: bool,
-    pub at: Moment,
+    pub at: Timestamp,
     pub leg: Leg,
 }
 
@@ -66,7 +66,7 @@ impl LegReport {
 
     /// If the link may have missed the call's beginning: until when another link's reports should go first. Those may
     /// have an earlier id of the call, so they could not be matched with this one afterwards.
-    pub fn yields_until(&self) -> Option<Moment> {
+    pub fn yields_until(&self) -> Option<Timestamp> {
         let leg = &self.leg;
         let is_monitor_new = !self.has_snapshot && leg.started_at < self.monitored_since.after_ms(YIELD_MS);
         let has_missed_ringing = is_monitor_new && leg.answered_at == Some(leg.started_at);
@@ -85,9 +85,9 @@ impl LegReport {
 #[derive(Clone, Debug, Default)]
 pub struct Check {
     pub key: String,
-    pub at: Moment,
+    pub at: Timestamp,
     /// These links no longer run.
     pub lost: Vec<Observer>,
     /// A part that no link has followed since this time has ended, because a snapshot would have found it.
-    pub searched_until: Moment,
+    pub searched_until: Timestamp,
 }

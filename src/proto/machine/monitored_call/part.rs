@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::leg::{Departure, OtherParty};
 use super::{Check, LegReport, Observer, SKEW_MS};
-use crate::id::Moment;
+use crate::id::Timestamp;
 use crate::machine::call::replaced_id;
 use crate::machine::call_journal::result::CallResult;
 use crate::machine::call_journal::{OpenCall, PartyChange, PhoneCall};
@@ -61,10 +61,10 @@ pub(super) struct Part {
     /// The trunk's call that is bound to this part was answered.
     is_answered_in_lync: bool,
     /// When a link has found that the call is gone.
-    missing_since: Option<Moment>,
+    missing_since: Option<Timestamp>,
     /// When its last witness was lost.
-    pub orphaned_at: Option<Moment>,
-    pub left: Option<(Moment, Departure)>,
+    pub orphaned_at: Option<Timestamp>,
+    pub left: Option<(Timestamp, Departure)>,
 }
 
 impl Part {
@@ -95,12 +95,12 @@ impl Part {
         part
     }
 
-    pub fn left_at(&self) -> Option<Moment> {
+    pub fn left_at(&self) -> Option<Timestamp> {
         self.left.as_ref().map(|(at, _)| *at)
     }
 
     /// Whether the call left this phone so long before `moment` that no delay between two links explains it.
-    pub fn had_left_before(&self, moment: Moment) -> bool {
+    pub fn had_left_before(&self, moment: Timestamp) -> bool {
         let Some(left_at) = self.left_at() else { return false };
         left_at.after_ms(SKEW_MS) < moment
     }
@@ -143,7 +143,7 @@ impl Part {
         self.witnesses.iter().filter(|witness| !witness.is_lost).map(|witness| witness.observer)
     }
 
-    pub fn deadline(&self) -> Option<Moment> {
+    pub fn deadline(&self) -> Option<Timestamp> {
         Some(self.missing_since?.after_ms(2 * SKEW_MS))
     }
 
@@ -310,7 +310,7 @@ impl Part {
         }
     }
 
-    pub fn set_party(&mut self, party: &OtherParty, now: Moment) {
+    pub fn set_party(&mut self, party: &OtherParty, now: Timestamp) {
         let is_dialling = self.entry.is_outgoing && self.entry.answered_ms.is_none();
         if !self.witnesses.is_empty() && !is_dialling && !is_same_number(&self.entry.number, &party.number) {
             self.count_change(now);
@@ -325,7 +325,7 @@ impl Part {
         self.is_party_inside = party.is_inside;
     }
 
-    pub fn count_change(&mut self, now: Moment) {
+    pub fn count_change(&mut self, now: Timestamp) {
         self.entry.change = Some(PartyChange { count: self.entry.changes() + 1, at_ms: now.0 });
     }
 
@@ -361,7 +361,7 @@ impl Part {
         }
     }
 
-    fn note_orphan(&mut self, now: Moment) {
+    fn note_orphan(&mut self, now: Timestamp) {
         if self.observers().next().is_some() {
             self.orphaned_at = None;
         } else {
@@ -369,7 +369,7 @@ impl Part {
         }
     }
 
-    fn leave(&mut self, at: Moment, departure: Departure) {
+    fn leave(&mut self, at: Timestamp, departure: Departure) {
         let is_unseen = departure == Departure::Unseen;
         self.entry.is_estimated |= is_unseen;
         self.left = Some((at, departure));

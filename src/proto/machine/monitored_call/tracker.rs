@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use super::leg::{Context, Departure, Leg};
 use crate::csta::{CallInSnapshot, DeviceRef, EventBody, LocalState, Outcome, Service};
-use crate::id::Moment;
+use crate::id::Timestamp;
 use crate::machine::call::{CALLS_MAX, Call, Calls, PARTIES_MAX, is_turned_away};
 use crate::machine::device::{name_in, plain};
 use crate::machine::dial_plan::Origin;
@@ -107,7 +107,7 @@ impl PhoneTracker {
         self.placed = None;
     }
 
-    pub fn event(&mut self, mut event: EventBody, numbers: Numbers<'_>, now: Moment) {
+    pub fn event(&mut self, mut event: EventBody, numbers: Numbers<'_>, now: Timestamp) {
         let Some(id) = event.call().map(str::to_owned) else { return };
         let line = numbers.shown(&self.device);
         let cx = Context { numbers, line: &line, now };
@@ -279,7 +279,7 @@ impl PhoneTracker {
             }
         }
         // The list may also have the other members of a ringing group, so an outside party comes first.
-        listed.sort_by_key(|party| cx.numbers.directory.device_of_number(party, cx.numbers.system).is_some());
+        listed.sort_by_key(|party| cx.numbers.user_index.device_of_number(party, cx.numbers.system).is_some());
         let next_id = ids.iter().rev().find(|id| self.calls.contains(id));
 
         for leg in self.legs.iter_mut().filter(|leg| ids.contains(&leg.id)) {
@@ -304,7 +304,7 @@ impl PhoneTracker {
     }
 
     /// `outcome`: `None` if there is no answer.
-    pub fn answered(&mut self, invoke_id: InvokeId, outcome: Option<&Outcome>, numbers: Numbers<'_>, now: Moment) {
+    pub fn answered(&mut self, invoke_id: InvokeId, outcome: Option<&Outcome>, numbers: Numbers<'_>, now: Timestamp) {
         let Some(at) = self.requests.iter().position(|request| request.invoke_id == invoke_id) else { return };
         let Request { service, overtaken, .. } = self.requests.remove(at);
         if outcome.is_none_or(Outcome::is_failure) {
@@ -425,7 +425,7 @@ impl PhoneTracker {
     }
 
     /// Begins a leg, unless the call has one.
-    fn begin(&mut self, id: &str, now: Moment) {
+    fn begin(&mut self, id: &str, now: Timestamp) {
         if self.legs_of(id).is_empty() && self.legs.len() < CALLS_MAX {
             let ids = vec![id.to_owned()];
             let is_second_call = self.legs.iter().any(|leg| leg.answered_at.is_some() && leg.departure.is_none());
@@ -435,7 +435,7 @@ impl PhoneTracker {
     }
 
     /// A snapshot has a call that no event has shown.
-    fn find(&mut self, id: &str, state: LocalState, now: Moment) {
+    fn find(&mut self, id: &str, state: LocalState, now: Timestamp) {
         self.calls.0.insert(id.to_owned(), Call::new(state));
         self.begin(id, now);
         for leg in self.legs_of(id) {

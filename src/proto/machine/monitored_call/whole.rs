@@ -21,7 +21,7 @@ use serde::{Deserialize, Serialize};
 use super::leg::{Departure, OtherParty};
 use super::part::Part;
 use super::{LegReport, Observer, SKEW_MS};
-use crate::id::Moment;
+use crate::id::Timestamp;
 use crate::machine::call_journal::result::CallResult;
 use crate::machine::call_journal::{PhoneCall, Whole};
 use crate::machine::device::is_same_number;
@@ -58,7 +58,7 @@ pub struct MonitoredCall {
     /// In the order of their reports.
     pub(super) parts: Vec<Part>,
     /// When it was found to be over.
-    pub(super) closed_at: Option<Moment>,
+    pub(super) closed_at: Option<Timestamp>,
     /// Its `call.completed` is sent.
     pub(super) is_completed: bool,
     /// It has had the verdict [`CallBackDecision::Lost`].
@@ -73,7 +73,7 @@ impl MonitoredCall {
     }
 
     /// When the call needs a [`super::Check`].
-    pub fn deadline(&self) -> Option<Moment> {
+    pub fn deadline(&self) -> Option<Timestamp> {
         if let Some(at) = self.closed_at {
             return Some(at.after_ms(if self.may_return() { RETURN_MS } else { KEPT_MS }));
         }
@@ -92,12 +92,12 @@ impl MonitoredCall {
     }
 
     /// Since when no link has followed one of its parts.
-    pub fn orphaned_at(&self) -> Option<Moment> {
+    pub fn orphaned_at(&self) -> Option<Timestamp> {
         self.parts.iter().filter_map(|part| part.orphaned_at).min()
     }
 
     /// When the last phone has left. `None`: a phone still has the call.
-    fn left_at(&self) -> Option<Moment> {
+    fn left_at(&self) -> Option<Timestamp> {
         let mut last = None;
         for part in &self.parts {
             last = last.max(Some(part.left_at()?));
@@ -105,7 +105,7 @@ impl MonitoredCall {
         last
     }
 
-    fn over_at(&self) -> Option<Moment> {
+    fn over_at(&self) -> Option<Timestamp> {
         Some(self.left_at()?.after_ms(if self.may_return() { GAP_MS } else { 2 * SKEW_MS }))
     }
 
@@ -135,7 +135,7 @@ impl MonitoredCall {
     }
 
     /// Whether a leg continues this call, although its last phone has left at `left_at`.
-    fn is_continued_by(&self, report: &LegReport, left_at: Moment) -> bool {
+    fn is_continued_by(&self, report: &LegReport, left_at: Timestamp) -> bool {
         let leg = &report.leg;
         let party = &leg.party.number;
         let has_party = self.involves(party);
@@ -191,7 +191,7 @@ impl MonitoredCall {
     }
 
     /// Whether a transfer or conference at this time, which names one of this call's ids, means this call.
-    pub(super) fn can_join(&self, other: &Self, at: Moment) -> bool {
+    pub(super) fn can_join(&self, other: &Self, at: Timestamp) -> bool {
         let Some(left_at) = self.left_at() else { return true };
         if at <= left_at.after_ms(SKEW_MS) {
             return true;
@@ -248,14 +248,14 @@ impl MonitoredCall {
     }
 
     /// Brings all pending entries up to date, and returns the call's verdict if it has a new one.
-    pub(super) fn decide(&mut self, now: Moment) -> Option<CallBackDecision> {
+    pub(super) fn decide(&mut self, now: Timestamp) -> Option<CallBackDecision> {
         let is_over = self.over_at().is_some_and(|at| at <= now);
         self.decide_parts(is_over, now);
         self.next_decision(is_over, now)
     }
 
     /// Applies the table at the top of this file to each pending part.
-    fn decide_parts(&mut self, is_over: bool, now: Moment) {
+    fn decide_parts(&mut self, is_over: bool, now: Timestamp) {
         let unreached = self.unreached_result();
         for at in 0..self.parts.len() {
             if !self.parts[at].is_pending() {
@@ -284,7 +284,7 @@ impl MonitoredCall {
     }
 
     /// Revises a lost call that has been answered since, or closes a call that is over.
-    fn next_decision(&mut self, is_over: bool, now: Moment) -> Option<CallBackDecision> {
+    fn next_decision(&mut self, is_over: bool, now: Timestamp) -> Option<CallBackDecision> {
         let is_left = |part: &Part| (self.is_unreached(part) && part.left.is_some()) || self.has_left_on_hold(part);
         if self.is_lost && !self.parts.iter().any(is_left) {
             self.is_lost = false;
@@ -512,7 +512,7 @@ impl MonitoredCall {
     }
 
     /// The entry for `call.completed`. `joined`: the key of the call in which it continues, if any.
-    pub(super) fn completion(&self, joined: &str, now: Moment) -> Option<PhoneCall> {
+    pub(super) fn completion(&self, joined: &str, now: Timestamp) -> Option<PhoneCall> {
         let first = self.first()?;
         let mut call = self.outline()?;
         call.ended_ms.get_or_insert(now.0);
@@ -577,7 +577,7 @@ fn is_answered_after(other: &Part, rung: &Part) -> bool {
 }
 
 /// When a part that was taken stops waiting for the report that names the colleague.
-fn taken_at(part: &Part) -> Option<Moment> {
+fn taken_at(part: &Part) -> Option<Timestamp> {
     match &part.left {
         Some((at, Departure::Taken(_))) if part.is_pending() => Some(at.after_ms(SKEW_MS)),
         _ => None,

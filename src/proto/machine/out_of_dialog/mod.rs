@@ -5,7 +5,7 @@ use lyncpin_cluster::mutant::{Mutant, mutant};
 use super::dialog::{ALLOW, CSTA_TYPE, SUPPORTED};
 use super::input::FlowId;
 use super::refusal::TryLater;
-use super::rules::Rules;
+use super::rules::SessionConfig;
 use super::session::unknown_extension;
 use super::transaction::OpenRequest;
 use crate::sip::{Message, Uri, reason_of};
@@ -23,15 +23,15 @@ pub enum Outside {
 }
 
 /// `is_red`: OPTIONS is answered 503, so that load balancers choose another node.
-pub fn outside(rules: &Rules, flow: FlowId, request: &Message, is_red: bool) -> Outside {
+pub fn outside(config: &SessionConfig, flow: FlowId, request: &Message, is_red: bool) -> Outside {
     let is_answered = !matches!(request.method(), Some("ACK" | "BENOTIFY"));
-    match decide(rules, flow, request, is_red) {
+    match decide(config, flow, request, is_red) {
         Outside::Answer(_) if !is_answered => Outside::Ignore,
         decision => decision,
     }
 }
 
-fn decide(rules: &Rules, flow: FlowId, request: &Message, is_red: bool) -> Outside {
+fn decide(config: &SessionConfig, flow: FlowId, request: &Message, is_red: bool) -> Outside {
     let method = request.method().unwrap_or_default();
     let open = match OpenRequest::of(flow, request) {
         Ok(open) => open,
@@ -40,7 +40,7 @@ fn decide(rules: &Rules, flow: FlowId, request: &Message, is_red: bool) -> Outsi
     };
     let answer = |status: u16| {
         let mut response = open.response(status, reason_of(status), None);
-        response.headers.push("Server", &rules.product);
+        response.headers.push("Server", &config.product);
         response
     };
     if open.method != method {
@@ -51,7 +51,7 @@ fn decide(rules: &Rules, flow: FlowId, request: &Message, is_red: bool) -> Outsi
         return Outside::Answer(answer(400));
     }
     let Ok(to) = request.headers.to() else { return Outside::Answer(answer(400)) };
-    if request.headers.values("Via").any(|via| sent_by(via) == Some(&rules.sent_by)) {
+    if request.headers.values("Via").any(|via| sent_by(via) == Some(&config.sent_by)) {
         return Outside::Answer(answer(482));
     }
     let is_known_method = matches!(method, "INVITE" | "INFO" | "UPDATE" | "BYE" | "OPTIONS" | "CANCEL");
@@ -76,7 +76,7 @@ fn decide(rules: &Rules, flow: FlowId, request: &Message, is_red: bool) -> Outsi
             return Outside::Answer(response);
         }
         if is_red {
-            return Outside::Answer(TryLater::NoConnections.response(rules, &open));
+            return Outside::Answer(TryLater::NoConnections.response(config, &open));
         }
         let mut response = answer(200);
         response.headers.push("Accept", CSTA_TYPE);
@@ -85,7 +85,7 @@ fn decide(rules: &Rules, flow: FlowId, request: &Message, is_red: bool) -> Outsi
         return Outside::Answer(response);
     }
     if method != "INVITE" || to.tag().is_some() {
-        return Outside::Answer(open.response_481(rules));
+        return Outside::Answer(open.response_481(config));
     }
     let scheme = match &request.start {
         crate::sip::StartLine::Request { uri, .. } => Uri::parse(uri).map(|uri| uri.scheme),
@@ -106,19 +106,19 @@ fn sent_by(via: &str) -> Option<&str> {
 impl OpenRequest {
     /// The response to a request whose dialog is not known. `has_ended`: it ended recently. A BYE then gets
     /// 200: it crossed ours, or the response to its first copy was lost with the flow.
-    pub fn response_after_end(&self, rules: &Rules, has_ended: bool) -> Message {
+    pub fn response_after_end(&self, config: &SessionConfig, has_ended: bool) -> Message {
         if !has_ended || self.method != "BYE" || mutant(Mutant::EndForgotten) {
-            return self.response_481(rules);
+            return self.response_481(config);
         }
         let mut response = self.response(200, reason_of(200), None);
-        response.headers.push("Server", &rules.product);
+        response.headers.push("Server", &config.product);
         response
     }
 
     /// 481: the dialog is not known here.
-    pub fn response_481(&self, rules: &Rules) -> Message {
+    pub fn response_481(&self, config: &SessionConfig) -> Message {
         let mut response = self.response(481, reason_of(481), None);
-        response.headers.push("Server", &rules.product);
+        response.headers.push("Server", &config.product);
         response
     }
 }

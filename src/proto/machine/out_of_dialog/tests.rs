@@ -2,25 +2,25 @@ use std::sync::Arc;
 
 use super::*;
 use crate::csta::Features;
-use crate::id::{Moment, SessionId};
-use crate::machine::directory::{Appearance, Directory};
+use crate::id::{Timestamp, SessionId};
+use crate::machine::directory::{Appearance, UserIndex};
 use crate::machine::refusal::{Refusal, TryLater};
 use crate::machine::rules;
 use crate::machine::session::Context;
 use crate::machine::sign_in::{SignIn, refuse, sign_in};
 use crate::sip::StartLine;
 
-fn rules() -> Rules {
+fn session_config() -> SessionConfig {
     let mut unlicensed = Appearance::new("sip:dave@contoso.com", "tel:+14255550404", "5404");
     unlicensed.licensed = false;
-    let directory = Directory::new([
+    let user_index = UserIndex::new([
         Appearance::new("sip:alice@contoso.com", "tel:+14255550101;ext=5101", "5101"),
         unlicensed,
         Appearance::new("sip:erin@contoso.com", "tel:+14255550505", "5505"),
         Appearance::new("sip:erin@contoso.com", "tel:+14255550506", "5506"),
     ])
     .expect("a good directory");
-    Rules {
+    SessionConfig {
         contact: "<sip:rccgw@rccgw.contoso.com:5065;transport=tls>".into(),
         sent_by: "rccgw.contoso.com:5065".into(),
         via_transport: "TLS",
@@ -43,7 +43,7 @@ fn rules() -> Rules {
         phone_context: "dialstring".into(),
         features: Arc::new(Features::standard()),
         switches: Vec::new(),
-        directory: Arc::new(directory),
+        user_index: Arc::new(user_index),
     }
 }
 
@@ -76,7 +76,7 @@ const TAGGED: &str = "To: <sip:rccgw@rccgw.contoso.com>;tag=unknown";
 
 /// `200 Header: value` for a response, else the decision.
 fn decided(request: &Message, is_draining: bool) -> String {
-    match outside(&rules(), FlowId(1), request, is_draining) {
+    match outside(&session_config(), FlowId(1), request, is_draining) {
         Outside::Ignore => "ignored".into(),
         Outside::SignIn(_) => "sign-in".into(),
         Outside::Cancel(_) => "cancel".into(),
@@ -177,14 +177,14 @@ fn a_draining_node_sends_balancers_away_and_answers_the_rest_as_ever() {
     assert_eq!(decided(&request("ACK", US, &[]), true), "ignored");
     // Signed-in users continue. A 503 would stop their requests too (RFC 3261 §21.5.4).
     let open = OpenRequest::of(FlowId(1), &request("INVITE", US, &[])).expect("a good INVITE");
-    let response = TryLater::NoMoreUsers.response(&rules(), &open);
+    let response = TryLater::NoMoreUsers.response(&session_config(), &open);
     assert_eq!((response.status(), response.headers.get("Retry-After")), (Some(480), Some("60")));
 }
 
 #[test]
 fn an_answer_keeps_the_tag_of_its_request_or_has_one_of_its_own() {
     // RFC 3261 §8.2.6.2.
-    let answer = |request: &Message| match outside(&rules(), FlowId(1), request, false) {
+    let answer = |request: &Message| match outside(&session_config(), FlowId(1), request, false) {
         Outside::Answer(response) => response.headers.get("To").unwrap_or_default().to_owned(),
         other => panic!("{other:?}"),
     };
@@ -198,8 +198,8 @@ fn an_answer_keeps_the_tag_of_its_request_or_has_one_of_its_own() {
 
 #[test]
 fn each_refused_sign_in_has_its_stable_name_and_status() {
-    let rules = rules();
-    let cx = Context { rules: &rules, now: Moment(1) };
+    let config = session_config();
+    let cx = Context { config: &config, now: Timestamp(1) };
     let line = |line: &str| {
         format!(
             "<RequestSystemStatus xmlns=\"http://www.ecma-international.org/standards/ecma-323/csta/ed3\"><extensions>\

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::PersonalPhone;
+use super::UserProfile;
 
 /// Times are milliseconds since 1970.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -12,11 +12,12 @@ pub struct CallMarks {
     pub cleared_ms: u64,
     /// Missed calls until this time have been looked at.
     pub seen_ms: u64,
-    /// The address has lost its holder. The next sign-in clears the list.
-    pub is_of_former_holder: bool,
-    /// The time of that sign-in. Earlier call-backs were the former holder's.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub holder_since_ms: Option<u64>,
+    /// The address has lost its owner. The next sign-in clears the list.
+    #[serde(rename = "is_of_former_holder")]
+    pub is_of_former_owner: bool,
+    /// The time of that sign-in. Earlier call-backs were the former owner's.
+    #[serde(rename = "holder_since_ms", skip_serializing_if = "Option::is_none")]
+    pub owner_since_ms: Option<u64>,
 }
 
 impl CallMarks {
@@ -24,14 +25,14 @@ impl CallMarks {
         *self == Self::default()
     }
 
-    pub(crate) fn of_former_holder() -> Self {
-        Self { is_of_former_holder: true, ..Self::default() }
+    pub(crate) fn of_former_owner() -> Self {
+        Self { is_of_former_owner: true, ..Self::default() }
     }
 }
 
-impl PersonalPhone {
+impl UserProfile {
     pub fn clear_recent(&mut self, now_ms: u64) {
-        let holder_since_ms = self.marks.holder_since_ms;
-        self.marks = CallMarks { cleared_ms: now_ms, seen_ms: now_ms, holder_since_ms, ..CallMarks::default() };
+        let owner_since_ms = self.marks.owner_since_ms;
+        self.marks = CallMarks { cleared_ms: now_ms, seen_ms: now_ms, owner_since_ms, ..CallMarks::default() };
     }
 }

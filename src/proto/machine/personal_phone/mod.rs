@@ -10,11 +10,11 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use self::call_marks::CallMarks;
-use self::holders::Holders;
+use self::holders::Owners;
 use self::provided::Provided;
 use super::api_token::Tokens;
 use super::appearance::{Appearance, AppearanceRef, split_phone};
-use super::directory::Directory;
+use super::directory::UserIndex;
 use super::person_id::PersonId;
 
 /// The last missed calls that a page lists. An earlier call is listed only while its call-back is open.
@@ -38,8 +38,8 @@ const USE_STORED_EVERY_MS: u64 = 2 * 3_600_000;
 
 /// Times are in milliseconds since 1970.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct PersonalPhone {
-    /// The person to whom this record belongs. `None`: the present holder of its address.
+pub struct UserProfile {
+    /// The person to whom this record belongs. `None`: the present owner of its address.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub person: Option<PersonId>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -52,8 +52,8 @@ pub struct PersonalPhone {
     /// Ids of the last commands that dial, newest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     dialled: Vec<String>,
-    #[serde(default, skip_serializing_if = "Holders::is_empty")]
-    holders: Holders,
+    #[serde(rename = "holders", default, skip_serializing_if = "Owners::is_empty")]
+    owners: Owners,
     /// SIP addresses and numbers, in the order in which they were added.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub favourites: Vec<String>,
@@ -165,7 +165,7 @@ impl PhoneSignIn {
     }
 }
 
-impl PersonalPhone {
+impl UserProfile {
     pub fn sign_in(&self, id: &str, now_ms: u64) -> Option<&PhoneSignIn> {
         self.sign_ins.iter().find(|sign_in| sign_in.id == id && sign_in.is_valid(now_ms))
     }
@@ -177,9 +177,9 @@ impl PersonalPhone {
 
     pub fn begin(&mut self, sign_in: PhoneSignIn) {
         let now_ms = sign_in.began_ms;
-        if std::mem::take(&mut self.marks.is_of_former_holder) {
+        if std::mem::take(&mut self.marks.is_of_former_owner) {
             self.marks.cleared_ms = now_ms;
-            self.marks.holder_since_ms = Some(now_ms);
+            self.marks.owner_since_ms = Some(now_ms);
         }
         self.sign_ins.retain(|other| other.is_valid(now_ms));
         while self.sign_ins.len() >= SIGN_INS_MAX {
@@ -261,15 +261,15 @@ impl PersonalPhone {
 }
 
 /// The phones whose calls are a user's own: the chosen one, or else one for each line.
-pub fn own_phones(users: &Directory, user: &str, chosen: Option<&Choice>) -> Vec<Appearance> {
+pub fn own_phones(users: &UserIndex, user: &str, chosen: Option<&Choice>) -> Vec<Appearance> {
     if let Some(chosen) = chosen
-        && let Some(phone) = users.entry_of(user, chosen)
+        && let Some(profile) = users.entry_of(user, chosen)
     {
-        return vec![phone];
+        return vec![profile];
     }
     let mut phones: Vec<Appearance> = Vec::new();
     for entry in users.appearances_of(user) {
-        if entry.licensed && phones.iter().all(|phone| phone.line != entry.line) {
+        if entry.licensed && phones.iter().all(|profile| profile.line != entry.line) {
             phones.push(entry.into());
         }
     }
@@ -282,8 +282,8 @@ mod tests {
 
     const DAY: u64 = 24 * 3_600_000;
 
-    fn begin(phone: &mut PersonalPhone, id: &str, now_ms: u64) {
-        phone.begin(PhoneSignIn::new(id.to_owned(), PhoneAccount::Domain("a".to_owned()), now_ms));
+    fn begin(profile: &mut UserProfile, id: &str, now_ms: u64) {
+        profile.begin(PhoneSignIn::new(id.to_owned(), PhoneAccount::Domain("a".to_owned()), now_ms));
     }
 
     #[test]
@@ -306,38 +306,38 @@ mod tests {
 
     #[test]
     fn a_sign_in_ends_when_it_is_not_used_and_after_a_month_in_any_case() {
-        let mut phone = PersonalPhone::default();
-        begin(&mut phone, "1", DAY);
-        assert!(phone.sign_in("1", 4 * DAY - 1).is_some() && phone.sign_in("1", 4 * DAY).is_none());
+        let mut profile = UserProfile::default();
+        begin(&mut profile, "1", DAY);
+        assert!(profile.sign_in("1", 4 * DAY - 1).is_some() && profile.sign_in("1", 4 * DAY).is_none());
         for day in 2..31 {
-            phone.use_sign_in("1", day * DAY);
-            assert!(phone.sign_in("1", day * DAY).is_some(), "{day}");
+            profile.use_sign_in("1", day * DAY);
+            assert!(profile.sign_in("1", day * DAY).is_some(), "{day}");
         }
-        assert!(phone.sign_in("1", 31 * DAY).is_none());
+        assert!(profile.sign_in("1", 31 * DAY).is_none());
     }
 
     #[test]
     fn a_use_of_the_page_outlasts_its_sign_in_unless_that_is_withdrawn() {
-        let is_used = |phone: &PersonalPhone, since_ms| phone.accounts_used_since(since_ms).next().is_some();
-        let mut phone = PersonalPhone::default();
-        begin(&mut phone, "1", DAY);
-        begin(&mut phone, "2", 2 * DAY);
-        assert!(is_used(&phone, 2 * DAY) && !is_used(&phone, 3 * DAY));
+        let is_used = |profile: &UserProfile, since_ms| profile.accounts_used_since(since_ms).next().is_some();
+        let mut profile = UserProfile::default();
+        begin(&mut profile, "1", DAY);
+        begin(&mut profile, "2", 2 * DAY);
+        assert!(is_used(&profile, 2 * DAY) && !is_used(&profile, 3 * DAY));
         for id in ["2", "1"] {
-            phone.sign_out(|sign_in| sign_in.id == id);
-            assert!(phone.sign_in(id, 2 * DAY).is_none() && is_used(&phone, 2 * DAY), "{id}");
+            profile.sign_out(|sign_in| sign_in.id == id);
+            assert!(profile.sign_in(id, 2 * DAY).is_none() && is_used(&profile, 2 * DAY), "{id}");
         }
-        phone.end(|sign_in| sign_in.account.domain() == Some("a"));
-        assert_eq!(phone, PersonalPhone::default());
+        profile.end(|sign_in| sign_in.account.domain() == Some("a"));
+        assert_eq!(profile, UserProfile::default());
     }
 
     #[test]
     fn sign_ins_are_bounded() {
-        let mut phone = PersonalPhone::default();
+        let mut profile = UserProfile::default();
         for n in 0..20 {
-            begin(&mut phone, &n.to_string(), n);
+            begin(&mut profile, &n.to_string(), n);
         }
-        assert_eq!(phone.sign_ins(20).count(), SIGN_INS_MAX);
-        assert!(phone.sign_in("11", 20).is_none() && phone.sign_in("12", 20).is_some());
+        assert_eq!(profile.sign_ins(20).count(), SIGN_INS_MAX);
+        assert!(profile.sign_in("11", 20).is_none() && profile.sign_in("12", 20).is_some());
     }
 }

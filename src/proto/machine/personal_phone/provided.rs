@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{PersonalPhone, PhoneAccount};
+use super::{UserProfile, PhoneAccount};
 use crate::machine::api_token::ApiToken;
 
 /// The last sign-in at the provider.
@@ -19,11 +19,11 @@ pub struct Provided {
 
 impl ApiToken {
     pub fn is_provided(&self) -> bool {
-        self.holder.as_ref().is_some_and(|holder| holder.account == PhoneAccount::Provider)
+        self.owner.as_ref().is_some_and(|owner| owner.account == PhoneAccount::Provider)
     }
 }
 
-impl PersonalPhone {
+impl UserProfile {
     pub fn has_provided_access(&self) -> bool {
         self.sign_ins.iter().any(|sign_in| sign_in.account == PhoneAccount::Provider)
             || self.tokens.all.iter().any(ApiToken::is_provided)

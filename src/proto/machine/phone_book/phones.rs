@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use super::Contact;
-use crate::machine::directory::{Directory, user_hash};
+use crate::machine::directory::{UserIndex, user_hash};
 use crate::machine::user_list::{ListedUser, Person};
 
 /// A phone as its phone system describes it.
@@ -27,7 +27,7 @@ pub struct NamesOfUsers(BTreeMap<u64, String>);
 /// `phones`: each with its phone system.
 pub fn find_users<'p>(
     phones: impl IntoIterator<Item = (Option<&'p str>, &'p NamedPhone)>,
-    user_list: &Directory,
+    user_list: &UserIndex,
 ) -> (NamesOfUsers, Vec<Contact>) {
     let (mut names, mut others, mut seen) = (BTreeMap::new(), Vec::new(), BTreeSet::new());
     for (system, phone) in phones {
@@ -79,7 +79,7 @@ mod tests {
     #[test]
     fn the_only_user_of_a_phone_gets_its_name_unless_the_user_has_one() {
         let users = [user("anna", "5101"), user("anna", "5111"), user("tom", "5102"), user("eve", "5102")];
-        let user_list = Directory::new(users).unwrap();
+        let user_list = UserIndex::new(users).unwrap();
         let phones = [phone("5101", "Anna Beck"), phone("5102", "Reception"), phone("5103", "Hans Beck")];
         let elsewhere = [phone("5101", "Plant 1")];
         // The second link leads to the same phone system as the first one.

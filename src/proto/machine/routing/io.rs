@@ -3,14 +3,14 @@
 use bytes::Bytes;
 
 use super::Sequence;
-use crate::id::{Moment, SessionId};
+use crate::id::{Timestamp, SessionId};
 use crate::machine::input::FlowId;
 use crate::machine::refusal::TryLater;
 use crate::sip::Message;
 
 /// The state of the node at the time of a step.
 pub trait View {
-    fn now(&self) -> Moment;
+    fn now(&self) -> Timestamp;
     /// False without a quorum: another node may have taken over.
     fn may_act(&self) -> bool;
     /// Whether there are other nodes that may own sessions.

@@ -25,7 +25,7 @@ use super::dialog_kind::DialogKind;
 use super::input::FlowId;
 use super::refusal::TryLater;
 use super::rules::TIMER_F_MS;
-use crate::id::{Moment, SessionId};
+use crate::id::{Timestamp, SessionId};
 use crate::sip::Message;
 
 /// Messages queued for one session. The next ones are refused.
@@ -294,13 +294,13 @@ impl<H: Clone> Router<H> {
 
     /// False if this request was already answered on this flow, either by an owner that has exited since, or
     /// because it was relayed twice.
-    pub fn may_answer(&mut self, now: Moment, flow: FlowId, response: &Message) -> bool {
+    pub fn may_answer(&mut self, now: Timestamp, flow: FlowId, response: &Message) -> bool {
         self.relays.may_answer(now, flow, response)
     }
 
     /// Records a call's response like [`Router::may_answer`]. The response is sent in any case, because a 2xx is
     /// repeated on purpose.
-    pub fn answered(&mut self, call: &SessionId, now: Moment, flow: FlowId, response: &Message) {
+    pub fn answered(&mut self, call: &SessionId, now: Timestamp, flow: FlowId, response: &Message) {
         self.relays.answered(call, now, flow, response);
     }
 

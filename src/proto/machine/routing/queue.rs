@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use super::{QUEUED_MAX, Sequence};
-use crate::id::{Moment, SessionId};
+use crate::id::{Timestamp, SessionId};
 use crate::machine::input::FlowId;
 use crate::machine::refusal::TryLater;
 use crate::sip::Message;
@@ -17,14 +17,14 @@ pub struct Queued {
     pub sequence: Sequence,
     pub flow: FlowId,
     /// When it was queued.
-    pub since: Moment,
+    pub since: Timestamp,
     pub message: Box<Message>,
 }
 
 /// The present delivery of a session's queue.
 #[derive(Debug)]
 pub enum Outgoing {
-    ToActor { sequence: Sequence, flow: FlowId, since: Moment },
+    ToActor { sequence: Sequence, flow: FlowId, since: Timestamp },
     ToNode { node: u64, queued: Queued },
     Confirming,
 }
@@ -33,7 +33,7 @@ pub enum Outgoing {
 struct Queue {
     messages: BTreeMap<Sequence, Queued>,
     /// The present delivery, and its start.
-    outgoing: Option<(Outgoing, Moment)>,
+    outgoing: Option<(Outgoing, Timestamp)>,
     /// The records were brought up to date for these messages.
     is_confirmed: bool,
 }
@@ -91,13 +91,13 @@ impl Queues {
     }
 
     /// When the first message was queued. `None`: there is none, or another one is being delivered.
-    pub fn first_since(&self, session: &SessionId) -> Option<Moment> {
+    pub fn first_since(&self, session: &SessionId) -> Option<Timestamp> {
         let queue = self.by_session.get(session).filter(|queue| queue.outgoing.is_none())?;
         queue.messages.first_key_value().map(|(_, queued)| queued.since)
     }
 
     /// Removes the first message, for the session's actor; [`Queues::finish`] or [`Queues::undelivered`] follows.
-    pub fn deliver(&mut self, session: &SessionId, now: Moment) -> Option<Queued> {
+    pub fn deliver(&mut self, session: &SessionId, now: Timestamp) -> Option<Queued> {
         let queue = self.by_session.get_mut(session)?;
         let (sequence, queued) = queue.messages.pop_first()?;
         self.count -= 1;
@@ -106,7 +106,7 @@ impl Queues {
     }
 
     /// Removes the first message, for another node, and keeps it until [`Queues::finish`].
-    pub fn relay(&mut self, session: &SessionId, node: u64, now: Moment) -> Option<&Queued> {
+    pub fn relay(&mut self, session: &SessionId, node: u64, now: Timestamp) -> Option<&Queued> {
         let queue = self.by_session.get_mut(session)?;
         let (_, queued) = queue.messages.pop_first()?;
         self.count -= 1;
@@ -116,7 +116,7 @@ impl Queues {
         }
     }
 
-    pub fn confirm(&mut self, session: &SessionId, now: Moment) {
+    pub fn confirm(&mut self, session: &SessionId, now: Timestamp) {
         if let Some(queue) = self.by_session.get_mut(session) {
             queue.outgoing = Some((Outgoing::Confirming, now));
         }
@@ -133,7 +133,7 @@ impl Queues {
     }
 
     /// The present delivery, and its start.
-    pub fn outgoing(&self, session: &SessionId) -> Option<&(Outgoing, Moment)> {
+    pub fn outgoing(&self, session: &SessionId) -> Option<&(Outgoing, Timestamp)> {
         self.by_session.get(session)?.outgoing.as_ref()
     }
 

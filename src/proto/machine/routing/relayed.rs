@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use super::queue::Queued;
 use super::{View, is_out_of_dialog};
-use crate::id::{Moment, SessionId};
+use crate::id::{Timestamp, SessionId};
 use crate::machine::input::FlowId;
 use crate::machine::transaction::client_branch;
 use crate::sip::transaction::branch;
@@ -33,9 +33,9 @@ struct Relayed {
     branch: u64,
     /// The owner's incarnation.
     node: u64,
-    first: Moment,
+    first: Timestamp,
     /// When it was relayed last, or answered.
-    since: Moment,
+    since: Timestamp,
     stage: Stage,
     /// It got 504. However long a takeover takes, the new owner must not add another result.
     has_timed_out: bool,
@@ -56,7 +56,7 @@ enum Stage {
 pub struct Relays {
     by_session: BTreeMap<SessionId, Vec<Relayed>>,
     count: usize,
-    next_sweep: Moment,
+    next_sweep: Timestamp,
 }
 
 impl Relays {
@@ -69,7 +69,7 @@ impl Relays {
     }
 
     /// A request is about to be relayed; [`Relays::taken`] or [`Relays::is_answered`] follows.
-    pub fn begin(&mut self, session: &SessionId, queued: &Queued, node: u64, now: Moment) {
+    pub fn begin(&mut self, session: &SessionId, queued: &Queued, node: u64, now: Timestamp) {
         let Queued { flow, message, .. } = queued;
         // The response to a call's first INVITE or its CANCEL need not have the call's tag.
         if matches!(message.method(), None | Some("ACK")) || (session.call().is_some() && is_out_of_dialog(message)) {
@@ -140,7 +140,7 @@ impl Relays {
         }
     }
 
-    pub fn may_answer(&mut self, now: Moment, flow: FlowId, response: &Message) -> bool {
+    pub fn may_answer(&mut self, now: Timestamp, flow: FlowId, response: &Message) -> bool {
         if self.is_empty() || response.status().is_none_or(|status| status < 200) {
             return true;
         }
@@ -150,7 +150,7 @@ impl Relays {
     }
 
     /// Notes the response to a request, if that was relayed. False: it had one before.
-    pub fn answered(&mut self, session: &SessionId, now: Moment, flow: FlowId, response: &Message) -> bool {
+    pub fn answered(&mut self, session: &SessionId, now: Timestamp, flow: FlowId, response: &Message) -> bool {
         let Some(relayed) = self.find(session, flow, response) else { return true };
         let is_first = !relayed.is_answered();
         relayed.stage = Stage::Answered;
@@ -159,7 +159,7 @@ impl Relays {
         is_first
     }
 
-    pub fn is_sweep_due(&self, now: Moment) -> bool {
+    pub fn is_sweep_due(&self, now: Timestamp) -> bool {
         !self.is_empty() && self.next_sweep <= now
     }
 
@@ -218,7 +218,7 @@ impl Relayed {
         matches!(self.stage, Stage::WithOwner(_)) && (is_late || !view.is_running(self.node))
     }
 
-    fn is_forgotten(&self, now: Moment) -> bool {
+    fn is_forgotten(&self, now: Timestamp) -> bool {
         match self.stage {
             Stage::Answered if self.has_timed_out => self.since.after_ms(REMEMBERED_MS) <= now,
             Stage::Answered => self.since.after_ms(ANSWERED_MS) <= now,

@@ -9,7 +9,7 @@ const OWNER: u64 = 3;
 const SUCCESSOR: u64 = 4;
 
 struct Known {
-    now: Moment,
+    now: Timestamp,
     may_act: bool,
     has_peers: bool,
     owner: Owner,
@@ -19,12 +19,12 @@ struct Known {
 impl Default for Known {
     fn default() -> Self {
         let owner = Owner::Unowned { has_ended: false };
-        Self { now: Moment(1_000_000), may_act: true, has_peers: true, owner, fenced: None }
+        Self { now: Timestamp(1_000_000), may_act: true, has_peers: true, owner, fenced: None }
     }
 }
 
 impl View for Known {
-    fn now(&self) -> Moment {
+    fn now(&self) -> Timestamp {
         self.now
     }
 

@@ -4,7 +4,7 @@
 //! commit is the same as a failure before their inputs arrived, and the record is one that every version can resume.
 
 use super::{Context, Session};
-use crate::id::Moment;
+use crate::id::Timestamp;
 use crate::machine::effect::Effect;
 use crate::machine::input::Input;
 
@@ -22,7 +22,7 @@ const LINGER_MAX_MS: u64 = 5;
 pub struct Batch {
     pub effects: Vec<Effect>,
     steps: usize,
-    due: Option<Moment>,
+    due: Option<Timestamp>,
     is_closed: bool,
 }
 
@@ -64,7 +64,7 @@ impl Batch {
     }
 
     /// When to commit if no further input waits. `None`: it has no step.
-    pub fn due(&self) -> Option<Moment> {
+    pub fn due(&self) -> Option<Timestamp> {
         self.due
     }
 }

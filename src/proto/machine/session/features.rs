@@ -15,7 +15,7 @@ impl Session {
 
     pub(super) fn serve_features(&mut self, cx: Context<'_>, request: Waiting, effects: &mut Vec<Effect>) {
         if self.pbx.has_features_by_phone && !self.pbx.is_down() && cx.now < request.until {
-            let service = Service::GetCstaFeatures { line: Some(cx.rules.device_id(&self.appearance)) };
+            let service = Service::GetCstaFeatures { line: Some(cx.config.device_id(&self.appearance)) };
             self.put_to_pbx(cx, Waiting { service, ..request }, effects);
         } else {
             self.answer_features(cx, &request.open, &request.namespace, None, effects);
@@ -32,9 +32,9 @@ impl Session {
         effects: &mut Vec<Effect>,
     ) {
         let offered = of_phone.or(self.pbx.features());
-        let lacking = offered.map(|offered| cx.rules.features.lacking(offered)).unwrap_or_default();
+        let lacking = offered.map(|offered| cx.config.features.lacking(offered)).unwrap_or_default();
         let body = features_body(cx, namespace, &lacking);
-        let response = self.dialog.answer(open, 200, reason_of(200), cx.rules, Some(&body));
+        let response = self.dialog.answer(open, 200, reason_of(200), cx.config, Some(&body));
         self.remember(open, 200, AnswerBody::Features { namespace: namespace.to_owned(), lacking });
         effects.push(reply(open, response));
     }
@@ -42,6 +42,6 @@ impl Session {
 
 /// `lacking`: features of the gateway that the PBX does not offer.
 pub(super) fn features_body(cx: Context<'_>, namespace: &str, lacking: &str) -> String {
-    let features = cx.rules.features.without(lacking);
+    let features = cx.config.features.without(lacking);
     xml(&Payload::Outcome(Outcome::GetCstaFeatures { features }), namespace)
 }

@@ -2,15 +2,15 @@
 
 use super::Session;
 use crate::machine::effect::NextHop;
-use crate::machine::rules::Rules;
+use crate::machine::rules::SessionConfig;
 use crate::sip::dialog::default_port;
 use crate::sip::{Message, Uri, Via};
 
 impl Session {
     /// A response goes to the sender of its request, which the Via names (RFC 3261 §18.2.2), or else along the
     /// dialog's route.
-    pub fn hops_of_answer(&self, rules: &Rules, answer: &Message) -> Vec<NextHop> {
-        let route = self.dialog.next_hop(true, rules.via_transport == "TLS");
+    pub fn hops_of_answer(&self, config: &SessionConfig, answer: &Message) -> Vec<NextHop> {
+        let route = self.dialog.next_hop(true, config.via_transport == "TLS");
         let sender = answer.headers.top_via().ok().and_then(|via| sender(&via));
         let mut hops: Vec<NextHop> = sender.into_iter().collect();
         if !route.host.is_empty() && !hops.contains(&route) {

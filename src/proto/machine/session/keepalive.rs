@@ -4,11 +4,11 @@
 //! have been used since, which RFC 3261 §12.2.2 allows.
 
 use super::{Context, Session};
-use crate::id::Moment;
+use crate::id::Timestamp;
 use crate::machine::effect::{Effect, NextHop};
 use crate::machine::input::Input;
 use crate::machine::outbox::{InFlight, Lane, Outgoing};
-use crate::machine::rules::Rules;
+use crate::machine::rules::SessionConfig;
 use crate::sip::Message;
 
 /// After this many keep-alives without a record, the next one is recorded. Session refreshes write the record
@@ -34,13 +34,13 @@ impl Session {
 
     /// The BYE of a node that has only a copy of the record. Its CSeq lies above every number that the owner may have
     /// used, also after a takeover that the copy has missed.
-    pub fn bye_from_copy(&mut self, rules: &Rules) -> (Message, NextHop) {
+    pub fn bye_from_copy(&mut self, config: &SessionConfig) -> (Message, NextHop) {
         self.dialog.local_cseq = self.dialog.local_cseq.saturating_add(100 * UNRECORDED_MAX);
-        self.dialog.request("BYE", rules, None, true)
+        self.dialog.request("BYE", config, None, true)
     }
 
     pub(super) fn start_keepalive(&mut self, cx: Context<'_>) {
-        self.keepalive_at = interval_ms(cx.rules).map(|interval| cx.now.after_ms(interval));
+        self.keepalive_at = interval_ms(cx.config).map(|interval| cx.now.after_ms(interval));
     }
 
     pub(super) fn tick_keepalive(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
@@ -56,7 +56,7 @@ impl Session {
 
     /// Decides before a step whether it must be recorded. A keep-alive of an idle session, or its answer,
     /// changes nothing that a restarted session needs.
-    pub(super) fn decide_whether_to_record(&mut self, now: Moment, input: &Input) {
+    pub(super) fn decide_whether_to_record(&mut self, now: Timestamp, input: &Input) {
         let is_forgettable = self.is_idle_keepalive(now, input);
         self.is_to_be_recorded = !is_forgettable;
         self.is_to_be_confirmed = false;
@@ -66,7 +66,7 @@ impl Session {
     }
 
     /// Whether the input only sends a keep-alive of an idle session, or answers one.
-    fn is_idle_keepalive(&self, now: Moment, input: &Input) -> bool {
+    fn is_idle_keepalive(&self, now: Timestamp, input: &Input) -> bool {
         if !self.outbox.is_quiet() {
             return false;
         }
@@ -94,7 +94,7 @@ impl Session {
         }
         // The next keep-alive must be recorded, so that these numbers are not used twice.
         self.unrecorded = UNRECORDED_MAX;
-        self.keepalive_at = interval_ms(cx.rules).map(|interval| {
+        self.keepalive_at = interval_ms(cx.config).map(|interval| {
             let late_ms = cx.now.ms_from(at);
             at.after_ms(late_ms.div_ceil(interval) * interval)
         });
@@ -102,9 +102,9 @@ impl Session {
 }
 
 /// `None`: switched off.
-fn interval_ms(rules: &Rules) -> Option<u64> {
-    if rules.keepalive_s == 0 {
+fn interval_ms(config: &SessionConfig) -> Option<u64> {
+    if config.keepalive_s == 0 {
         return None;
     }
-    Some(u64::from(rules.keepalive_s) * 1000)
+    Some(u64::from(config.keepalive_s) * 1000)
 }

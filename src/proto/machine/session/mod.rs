@@ -50,10 +50,10 @@ use super::effect::{Effect, EndReason};
 use super::input::{Input, Retire};
 use super::outbox::Outbox;
 use super::profile::Profile;
-use super::rules::Rules;
+use super::rules::SessionConfig;
 use super::transaction::{AnsweredRing, OpenRequest};
 use crate::csta::{ConnectionId, Failure, Service};
-use crate::id::{Moment, SessionId};
+use crate::id::{Timestamp, SessionId};
 use crate::machine::service_request::RequestId;
 
 /// The longest delay between two nodes' copies of an event that a switchover allows for.
@@ -83,17 +83,17 @@ pub struct Session {
     pub dialog: Dialog,
     /// When the user signed in: of two sessions of one endpoint the later one stays.
     #[serde(default)]
-    pub began: Moment,
+    pub began: Timestamp,
     /// The client's monitors, at most [`MONITORS_MAX`]. They share one monitor at the PBX, which ends with the last of them.
     pub monitors: Vec<Monitor>,
     /// The calls that the PBX reports, with the client's ids and device names. At most `CALLS_MAX`.
     pub calls: Calls,
     /// When each call began, for the admin API. It has the same keys as `calls`.
     #[serde(default)]
-    pub calls_began: BTreeMap<String, Moment>,
+    pub calls_began: BTreeMap<String, Timestamp>,
     /// The last calls that have ended, and when. The link of the next owner may not have seen their end yet.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    calls_ended: Vec<(String, Moment)>,
+    calls_ended: Vec<(String, Timestamp)>,
     /// What the PBX has reported about the parties of the calls, such as their display names.
     #[serde(default, skip_serializing_if = "Parties::is_empty")]
     parties: Parties,
@@ -118,7 +118,7 @@ pub struct Session {
     /// The 200 to the INVITE, until a request of the dialog shows that it has arrived.
     pub unconfirmed: Option<Box<Unconfirmed>>,
     /// When the next keep-alive is due. It is set from the first monitor on, unless keep-alives are switched off.
-    pub keepalive_at: Option<Moment>,
+    pub keepalive_at: Option<Timestamp>,
     /// The client was sent OutOfService, and not yet BackInService.
     pub is_out_of_service: bool,
     /// Whether do not disturb is on, as the phone system has reported it since the user signed in.
@@ -184,7 +184,7 @@ pub struct PendingCommand {
     /// With the PBX's ids and device names.
     pub service: Service,
     /// The INFO is answered by this time in any case.
-    pub answer_by: Moment,
+    pub answer_by: Timestamp,
     /// The link was lost or the PBX did not answer. Only a snapshot shows whether the service was carried out.
     #[serde(rename = "is_unsettled")]
     pub is_unresolved: bool,
@@ -192,7 +192,7 @@ pub struct PendingCommand {
     pub found: Option<ConnectionId>,
     /// When a snapshot first did not show that the command was carried out.
     #[serde(default)]
-    pub missed_at: Option<Moment>,
+    pub missed_at: Option<Timestamp>,
 }
 
 /// A client's service that was received while the link was not ready.
@@ -201,7 +201,7 @@ pub struct Waiting {
     pub open: OpenRequest,
     pub namespace: String,
     pub service: Service,
-    pub until: Moment,
+    pub until: Timestamp,
 }
 
 /// The 200 to the INVITE, repeated until it is confirmed (RFC 3261 §13.3.1.4).
@@ -210,16 +210,16 @@ pub struct Unconfirmed {
     pub open: OpenRequest,
     pub record_routes: Vec<String>,
     pub body: String,
-    pub repeat_at: Moment,
+    pub repeat_at: Timestamp,
     pub interval_ms: u64,
-    pub give_up_at: Moment,
+    pub give_up_at: Timestamp,
 }
 
 /// Read-only inputs of a step, besides the record.
 #[derive(Clone, Copy)]
 pub struct Context<'a> {
-    pub rules: &'a Rules,
-    pub now: Moment,
+    pub config: &'a SessionConfig,
+    pub now: Timestamp,
 }
 
 impl Session {
@@ -239,7 +239,7 @@ impl Session {
             profile,
             link,
             dialog,
-            began: Moment::default(),
+            began: Timestamp::default(),
             monitors: Vec::new(),
             calls: Calls::default(),
             calls_began: BTreeMap::new(),
@@ -320,7 +320,7 @@ impl Session {
     }
 
     /// Records when calls have begun and ended, and forgets the parties of the ended ones.
-    fn note_calls(&mut self, now: Moment) {
+    fn note_calls(&mut self, now: Timestamp) {
         let Self { calls, calls_began, calls_ended, parties, pbx, .. } = self;
         parties.drop_former_names(calls);
         if !pbx.has_unreported() {
@@ -359,13 +359,13 @@ impl Session {
     }
 
     /// When to call `step` with `Tick` at the latest.
-    pub fn deadline(&self) -> Moment {
+    pub fn deadline(&self) -> Timestamp {
         let others = self.deadline_of_others();
         self.keepalive_at.map_or(others, |at| at.min(others))
     }
 
     /// The deadline without the keep-alive.
-    fn deadline_of_others(&self) -> Moment {
+    fn deadline_of_others(&self) -> Timestamp {
         let mut first = self.expires_at();
         for pending in &self.pending_commands {
             first = first.min(pending.answer_by);
@@ -423,7 +423,7 @@ impl Session {
     /// Ends the dialog from our side (RFC 3261 §15.1.1), best effort.
     fn bye(&mut self, cx: Context<'_>, reason: EndReason, effects: &mut Vec<Effect>) {
         self.skip_reserved_cseq();
-        let (message, next_hop) = self.dialog.request("BYE", cx.rules, None, true);
+        let (message, next_hop) = self.dialog.request("BYE", cx.config, None, true);
         effects.push(Effect::Send { message, next_hop });
         effects.push(Effect::End(reason));
     }

@@ -10,7 +10,7 @@ use crate::machine::transaction::AnsweredRing;
 impl Session {
     pub(super) fn plant_bugs(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
         if mutant(Mutant::BlindRepeat) {
-            let deadline = cx.now.after_ms(cx.rules.request_timeout_ms);
+            let deadline = cx.now.after_ms(cx.config.request_timeout_ms);
             let again = self.pending_commands.iter().map(|pending| Effect::Invoke {
                 request_id: pending.request_id,
                 service: pending.service.clone(),

@@ -1,7 +1,7 @@
 //! Session refresh, if the gateway is the refresher (RFC 4028 §10): an UPDATE after half of the interval.
 
 use super::{Context, Session};
-use crate::id::Moment;
+use crate::id::Timestamp;
 use crate::machine::dialog::Refresh;
 use crate::machine::effect::{Effect, EndReason};
 use crate::machine::outbox::Lane;
@@ -12,7 +12,7 @@ use crate::sip::Message;
 impl Session {
     /// When to refresh. `None` while an event is being sent: if it has to be repeated under its number, that
     /// number must still be our latest one.
-    pub(super) fn refresh_deadline(&self) -> Option<Moment> {
+    pub(super) fn refresh_deadline(&self) -> Option<Timestamp> {
         if self.outbox.lane != Lane::Idle || self.outbox.is_numbered {
             return None;
         }
@@ -23,7 +23,7 @@ impl Session {
         if self.refresh_deadline().is_none_or(|at| cx.now < at) {
             return;
         }
-        let (message, next_hop) = self.dialog.request("UPDATE", cx.rules, None, true);
+        let (message, next_hop) = self.dialog.request("UPDATE", cx.config, None, true);
         // Repeated without an answer, until the session ends.
         self.dialog.refresh = Some(Refresh { at: timeout_at(cx.now), open_cseq: Some(self.dialog.local_cseq) });
         effects.push(Effect::Send { message, next_hop });
@@ -46,10 +46,10 @@ impl Session {
 
         match status {
             // Err: its Contact or route set cannot be read, and the old ones stay.
-            200..=299 => drop(self.dialog.refreshed_by(response, cx.rules, cx.now)),
+            200..=299 => drop(self.dialog.refreshed_by(response, cx.config, cx.now)),
             404 | 410 | 481 => effects.push(Effect::End(EndReason::Gone)),
             // The client has the dialog but does not support UPDATE: the session continues without a timer.
-            405 | 501 => self.dialog.expire_as(None, cx.rules, cx.now),
+            405 | 501 => self.dialog.expire_as(None, cx.config, cx.now),
             422 => self.on_interval_too_small(cx, response),
             430 => self.on_flow_failed(cx, response, None),
             _ => {}
@@ -67,7 +67,7 @@ impl Session {
 
         let expires_at = self.dialog.expires_at;
         let agreed = Agreed { interval_s, refresher: Refresher::Uas };
-        self.dialog.expire_as(Some(agreed), cx.rules, cx.now);
+        self.dialog.expire_as(Some(agreed), cx.config, cx.now);
         // The session is not refreshed before the client has confirmed it.
         self.dialog.expires_at = expires_at;
         self.dialog.refresh = Some(Refresh { at: cx.now, open_cseq: None });

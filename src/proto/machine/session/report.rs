@@ -16,7 +16,7 @@ use super::pbx::hide_trunk;
 use super::request::xml;
 use super::{Context, Session};
 use crate::csta::{ConnectionId, DeviceRef, Event, EventBody, FORWARDING_TYPES, LocalState, Payload};
-use crate::id::Moment;
+use crate::id::Timestamp;
 use crate::machine::call::{CALLS_MAX, Call};
 use crate::machine::effect::{Effect, EndReason, Note};
 use crate::machine::outbox::{InFlight, Lane, Outgoing, REST_TOTAL_MAX_MS, UNANSWERED_IN_A_ROW_MAX, WAITING_MAX};
@@ -56,7 +56,7 @@ impl Session {
         pbx_call_ids.retain(|ours, _| calls.contains(ours) || ended.contains(ours) || pbx.awaits_call(ours));
 
         self.enqueue(cx, event, effects);
-        if cx.rules.switches(&self.dialog.user_agent).extra_clear_after_transfer {
+        if cx.config.switches(&self.dialog.user_agent).extra_clear_after_transfer {
             for call in ended {
                 let event = EventBody::ConnectionCleared {
                     connection: ConnectionId::new(call, line.as_str()),
@@ -104,7 +104,7 @@ impl Session {
     /// One INFO for each of the client's monitors.
     pub(super) fn enqueue(&mut self, cx: Context<'_>, mut event: EventBody, effects: &mut Vec<Effect>) {
         let is_hidden = matches!(event, EventBody::ServiceInitiated { .. })
-            && !cx.rules.switches(&self.dialog.user_agent).service_initiated;
+            && !cx.config.switches(&self.dialog.user_agent).service_initiated;
         if is_hidden || self.is_watch() {
             return;
         }
@@ -193,8 +193,8 @@ impl Session {
         }
         let wait_ms = match &outgoing {
             Outgoing::RepairRoute => TIMER_F_MS,
-            _ if self.outbox.is_in_doubt() => cx.rules.event_wait_ms.min(T1_MS),
-            _ => cx.rules.event_wait_ms,
+            _ if self.outbox.is_in_doubt() => cx.config.event_wait_ms.min(T1_MS),
+            _ => cx.config.event_wait_ms,
         };
         let flight = InFlight { cseq: self.dialog.local_cseq + 1, outgoing, wait_until: cx.now.after_ms(wait_ms) };
         self.write(cx, &flight, effects);
@@ -221,10 +221,10 @@ impl Session {
                     self.reported_calls.apply(&line, body);
                 }
                 let xml = self.event_xml(xref, body);
-                self.dialog.request("INFO", cx.rules, Some(&xml), true)
+                self.dialog.request("INFO", cx.config, Some(&xml), true)
             }
-            Outgoing::KeepAlive => self.dialog.request("INFO", cx.rules, None, true),
-            Outgoing::RepairRoute => self.dialog.request("UPDATE", cx.rules, None, false),
+            Outgoing::KeepAlive => self.dialog.request("INFO", cx.config, None, true),
+            Outgoing::RepairRoute => self.dialog.request("UPDATE", cx.config, None, false),
         };
         self.dialog.local_cseq = self.dialog.local_cseq.max(highest);
         effects.push(Effect::Send { message, next_hop });
@@ -287,7 +287,7 @@ impl Session {
         if !self.is_wanted(&sent.outgoing) || self.outbox.is_outdated(sent) {
             return None;
         }
-        Some(InFlight { wait_until: cx.now.after_ms(cx.rules.event_wait_ms), ..sent.clone() })
+        Some(InFlight { wait_until: cx.now.after_ms(cx.config.event_wait_ms), ..sent.clone() })
     }
 
     /// The flow of our last requests was lost, and perhaps those without an answer with it.
@@ -309,7 +309,7 @@ impl Session {
     }
 
     /// Whether the event in flight has timed out.
-    pub fn is_event_overdue(&self, now: Moment) -> bool {
+    pub fn is_event_overdue(&self, now: Timestamp) -> bool {
         matches!(&self.outbox.lane, Lane::InFlight(flight) if flight.wait_until <= now)
     }
 
@@ -347,7 +347,7 @@ impl Session {
 
         let Lane::InFlight(flight) = std::mem::take(&mut self.outbox.lane) else { return };
         if flight.outgoing == Outgoing::RepairRoute {
-            let is_repaired = status < 300 && self.dialog.refreshed_by(response, cx.rules, cx.now).is_ok();
+            let is_repaired = status < 300 && self.dialog.refreshed_by(response, cx.config, cx.now).is_ok();
             if !is_repaired {
                 return self.bye(cx, EndReason::RouteLost, effects);
             }

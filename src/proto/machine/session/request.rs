@@ -44,7 +44,7 @@ impl Session {
         let Ok(open) = OpenRequest::of(flow, request) else { return };
         if request.method() != Some(open.method.as_str()) {
             // RFC 3261 §8.1.1.5: the method in CSeq is the request's.
-            let response = self.dialog.answer(&open, 400, reason_of(400), cx.rules, None);
+            let response = self.dialog.answer(&open, 400, reason_of(400), cx.config, None);
             effects.push(reply(&open, response));
             return;
         }
@@ -57,7 +57,7 @@ impl Session {
             return self.on_cancel(cx, &open, request, effects);
         }
         if self.is_merged(&open, request) {
-            let response = self.dialog.answer(&open, 482, reason_of(482), cx.rules, None);
+            let response = self.dialog.answer(&open, 482, reason_of(482), cx.config, None);
             effects.push(reply(&open, response));
             return;
         }
@@ -76,7 +76,7 @@ impl Session {
 
         let refused = unknown_extension(request);
         if !refused.is_empty() {
-            let mut response = self.dialog.answer(&open, 420, reason_of(420), cx.rules, None);
+            let mut response = self.dialog.answer(&open, 420, reason_of(420), cx.config, None);
             response.headers.push("Unsupported", refused.join(", "));
             self.respond(&open, response, effects);
             return self.pump(cx, effects);
@@ -102,13 +102,13 @@ impl Session {
             "INFO" => return self.on_info(cx, open, request, effects),
             "INVITE" | "UPDATE" => self.on_refresh(cx, &open, request, effects),
             "BYE" => {
-                let response = self.dialog.answer(&open, 200, reason_of(200), cx.rules, None);
+                let response = self.dialog.answer(&open, 200, reason_of(200), cx.config, None);
                 self.respond(&open, response, effects);
                 effects.push(Effect::End(EndReason::SignedOut));
             }
             "OPTIONS" => {
-                let open = OpenRequest { is_query: cx.rules.cseq_tolerant, ..open };
-                let mut response = self.dialog.answer(&open, 200, reason_of(200), cx.rules, None);
+                let open = OpenRequest { is_query: cx.config.cseq_tolerant, ..open };
+                let mut response = self.dialog.answer(&open, 200, reason_of(200), cx.config, None);
                 response.headers.push("Accept", CSTA_TYPE);
                 response.headers.push("Allow", ALLOW);
                 response.headers.push("Supported", SUPPORTED);
@@ -118,7 +118,7 @@ impl Session {
             // Never answered, by their definition.
             "BENOTIFY" => {}
             _ => {
-                let mut response = self.dialog.answer(&open, 405, reason_of(405), cx.rules, None);
+                let mut response = self.dialog.answer(&open, 405, reason_of(405), cx.config, None);
                 response.headers.push("Allow", ALLOW);
                 self.respond(&open, response, effects);
             }
@@ -167,11 +167,11 @@ impl Session {
         };
         let response = match open.method.as_str() {
             "INVITE" | "UPDATE" if answer.status == 200 => {
-                self.dialog.accept(open, &record_routes(request), cx.rules, body.as_deref())
+                self.dialog.accept(open, &record_routes(request), cx.config, body.as_deref())
             }
             // No other response with this status is kept.
-            _ if answer.status == TryLater::TooManyOpen.status().0 => TryLater::TooManyOpen.response(cx.rules, open),
-            _ => self.dialog.answer(open, answer.status, reason_of(answer.status), cx.rules, body.as_deref()),
+            _ if answer.status == TryLater::TooManyOpen.status().0 => TryLater::TooManyOpen.response(cx.config, open),
+            _ => self.dialog.answer(open, answer.status, reason_of(answer.status), cx.config, body.as_deref()),
         };
         effects.push(reply(open, response));
         true
@@ -189,11 +189,11 @@ impl Session {
         let order = self.order_of(open.cseq);
         let accepted = match order {
             CSeqOrder::Next => true,
-            CSeqOrder::Late => cx.rules.cseq_tolerant,
-            CSeqOrder::Seen => cx.rules.cseq_tolerant && open.method == "INVITE",
+            CSeqOrder::Late => cx.config.cseq_tolerant,
+            CSeqOrder::Seen => cx.config.cseq_tolerant && open.method == "INVITE",
         };
         if !accepted {
-            let response = self.dialog.answer(open, 500, "CSeq Out of Order", cx.rules, None);
+            let response = self.dialog.answer(open, 500, "CSeq Out of Order", cx.config, None);
             effects.push(reply(open, response));
             return false;
         }
@@ -230,7 +230,7 @@ impl Session {
     /// The INVITE was answered at once, so a CANCEL has no effect (RFC 3261 §9.2). It has the INVITE's CSeq.
     fn on_cancel(&mut self, cx: Context<'_>, open: &OpenRequest, request: &Message, effects: &mut Vec<Effect>) {
         let status = if self.dialog.invite_branch == branch(request) { 200 } else { 481 };
-        let message = self.dialog.answer(open, status, reason_of(status), cx.rules, None);
+        let message = self.dialog.answer(open, status, reason_of(status), cx.config, None);
         effects.push(reply(open, message));
     }
 
@@ -252,22 +252,22 @@ impl Session {
                 }
             }
         };
-        if let Err(refusal) = cx.rules.directory.may_keep(&self.appearance) {
-            let mut response = self.dialog.answer(open, refusal.status(), reason_of(refusal.status()), cx.rules, None);
+        if let Err(refusal) = cx.config.user_index.may_keep(&self.appearance) {
+            let mut response = self.dialog.answer(open, refusal.status(), reason_of(refusal.status()), cx.config, None);
             response.headers.push("Warning", warning(cx, refusal.name()));
             self.respond(open, response, effects);
             self.bye(cx, EndReason::Closed, effects);
             return;
         }
-        if let Err(problem) = self.dialog.refresh(request, cx.rules, cx.now) {
-            let mut response = self.dialog.answer(open, 400, reason_of(400), cx.rules, None);
+        if let Err(problem) = self.dialog.refresh(request, cx.config, cx.now) {
+            let mut response = self.dialog.answer(open, 400, reason_of(400), cx.config, None);
             response.headers.push("Warning", warning(cx, &problem.to_string()));
             self.respond(open, response, effects);
             return;
         }
 
         let body = status.map(|namespace| self.status_body(cx, &namespace));
-        let response = self.dialog.accept(open, &record_routes(request), cx.rules, body.as_deref());
+        let response = self.dialog.accept(open, &record_routes(request), cx.config, body.as_deref());
         self.remember(open, 200, body.map_or(AnswerBody::None, AnswerBody::Xml));
         effects.push(reply(open, response));
         self.outbox.release();
@@ -301,7 +301,7 @@ impl Session {
         effects: &mut Vec<Effect>,
     ) -> bool {
         if media::is_ignored(request) {
-            let response = self.dialog.answer(&open, 200, reason_of(200), cx.rules, None);
+            let response = self.dialog.answer(&open, 200, reason_of(200), cx.config, None);
             self.respond(&open, response, effects);
             return false;
         }
@@ -329,14 +329,14 @@ impl Session {
         let namespace = document.namespace.to_string();
         match document.payload {
             Payload::Service(service) => {
-                let is_query = cx.rules.cseq_tolerant && service.is_query();
+                let is_query = cx.config.cseq_tolerant && service.is_query();
                 open.is_query = is_query;
                 self.serve(cx, open, namespace, service, deadline::of(request, cx.now), effects);
                 return is_query;
             }
             // A client's answer to one of our services only needs the 200.
             Payload::Outcome(_) => {
-                let response = self.dialog.answer(&open, 200, reason_of(200), cx.rules, None);
+                let response = self.dialog.answer(&open, 200, reason_of(200), cx.config, None);
                 self.respond(&open, response, effects);
             }
             Payload::Event(_) | Payload::Unknown { .. } => {
@@ -357,7 +357,7 @@ impl Session {
         effects: &mut Vec<Effect>,
     ) {
         let xml = xml(&Payload::Outcome(outcome), namespace);
-        let response = self.dialog.answer(open, 200, reason_of(200), cx.rules, Some(&xml));
+        let response = self.dialog.answer(open, 200, reason_of(200), cx.config, Some(&xml));
         self.remember(open, 200, AnswerBody::Xml(xml));
         effects.push(reply(open, response));
     }
@@ -387,13 +387,13 @@ impl Session {
     }
 
     fn unsupported_media(&self, cx: Context<'_>, open: &OpenRequest, (name, value): (&str, &str)) -> Message {
-        let mut response = self.dialog.answer(open, 415, reason_of(415), cx.rules, None);
+        let mut response = self.dialog.answer(open, 415, reason_of(415), cx.config, None);
         response.headers.push(name, value);
         response
     }
 
     fn bad_body(&self, cx: Context<'_>, open: &OpenRequest, reason: &str) -> Message {
-        let mut response = self.dialog.answer(open, 400, reason_of(400), cx.rules, None);
+        let mut response = self.dialog.answer(open, 400, reason_of(400), cx.config, None);
         response.headers.push("Warning", warning(cx, reason));
         response
     }
@@ -406,7 +406,7 @@ impl Session {
         }
         if cx.now >= unconfirmed.repeat_at {
             let open = &unconfirmed.open;
-            let message = self.dialog.accept(open, &unconfirmed.record_routes, cx.rules, Some(&unconfirmed.body));
+            let message = self.dialog.accept(open, &unconfirmed.record_routes, cx.config, Some(&unconfirmed.body));
             effects.push(reply(open, message));
             let next = Retransmission::next(200, unconfirmed.interval_ms, cx.now);
             unconfirmed.repeat_at = next.at;
@@ -436,12 +436,12 @@ pub(in crate::machine) fn interval_too_short(
     open: &OpenRequest,
     request: &Message,
 ) -> Option<Message> {
-    if !RequestedTimer::by(request).is_too_short(cx.rules) {
+    if !RequestedTimer::by(request).is_too_short(cx.config) {
         return None;
     }
     let mut response = open.response(422, reason_of(422), None);
-    response.headers.push("Server", &cx.rules.product);
-    response.headers.push("Min-SE", cx.rules.min_se_s.to_string());
+    response.headers.push("Server", &cx.config.product);
+    response.headers.push("Min-SE", cx.config.min_se_s.to_string());
     Some(response)
 }
 
@@ -462,7 +462,7 @@ pub(in crate::machine) fn record_routes(request: &Message) -> Vec<String> {
 
 /// RFC 3261 §20.43: 399 is the code for a miscellaneous warning meant for people.
 pub(in crate::machine) fn warning(cx: Context<'_>, text: &str) -> String {
-    let host = cx.rules.sent_by.split(':').next().unwrap_or("gateway");
+    let host = cx.config.sent_by.split(':').next().unwrap_or("gateway");
     let text: String = text.chars().map(|c| if c == '"' || c == '\\' || c.is_control() { '\'' } else { c }).collect();
     format!("399 {host} \"{text}\"")
 }

@@ -8,7 +8,7 @@ use super::request::{reply, xml};
 use super::snapshot::no_such_call;
 use super::{PendingCommand, Context, MONITORS_MAX, Monitor, Session, Waiting};
 use crate::csta::{ConnectionId, FORWARDING_TYPES, Failure, Features, MonitorObject, Outcome, Payload, Service};
-use crate::id::Moment;
+use crate::id::Timestamp;
 use crate::machine::call::CALLS_MAX;
 use crate::machine::dial_plan::Origin;
 use crate::machine::effect::{CommandError, Effect, Note};
@@ -30,10 +30,10 @@ impl Session {
         open: OpenRequest,
         namespace: String,
         service: Service,
-        deadline: Option<Moment>,
+        deadline: Option<Timestamp>,
         effects: &mut Vec<Effect>,
     ) {
-        let until = cx.now.after_ms(cx.rules.info_timeout_ms).min(deadline.unwrap_or(Moment(u64::MAX)));
+        let until = cx.now.after_ms(cx.config.info_timeout_ms).min(deadline.unwrap_or(Timestamp(u64::MAX)));
         self.serve_by(cx, Waiting { open, namespace, service, until }, effects);
     }
 
@@ -42,7 +42,7 @@ impl Session {
         match service {
             Service::RequestSystemStatus { .. } => {
                 let body = self.status_body(cx, namespace);
-                let response = self.dialog.answer(open, 200, reason_of(200), cx.rules, Some(&body));
+                let response = self.dialog.answer(open, 200, reason_of(200), cx.config, Some(&body));
                 self.remember(open, 200, AnswerBody::Xml(body));
                 effects.push(reply(open, response));
             }
@@ -61,7 +61,7 @@ impl Session {
 
     pub(in crate::machine) fn status_body(&self, cx: Context<'_>, namespace: &str) -> String {
         let system_status =
-            if self.pbx.is_down_longer_than(cx.rules.status_grace_ms, cx.now) { "partiallyDisabled" } else { "normal" };
+            if self.pbx.is_down_longer_than(cx.config.status_grace_ms, cx.now) { "partiallyDisabled" } else { "normal" };
         xml(&Payload::Outcome(Outcome::RequestSystemStatus { system_status: system_status.into() }), namespace)
     }
 
@@ -154,10 +154,10 @@ impl Session {
             let failure = refusal(&service, Failure::resource_out_of_service(), effects);
             return self.answer_service(cx, &open, &namespace, failure, effects);
         }
-        if self.pending_commands.len() >= cx.rules.open_max {
+        if self.pending_commands.len() >= cx.config.open_max {
             effects.push(refused_here(&service));
             note_failure(&service, CommandError::TooManyOpen, effects);
-            return self.respond(&open, TryLater::TooManyOpen.response(cx.rules, &open), effects);
+            return self.respond(&open, TryLater::TooManyOpen.response(cx.config, &open), effects);
         }
 
         let request_id = self.next_request_id(cx, &open);
@@ -165,7 +165,7 @@ impl Session {
             Ok(translated) => {
                 self.note_repeatable(request_id, service);
                 let service = translated;
-                let deadline = cx.now.after_ms(cx.rules.request_timeout_ms).min(until);
+                let deadline = cx.now.after_ms(cx.config.request_timeout_ms).min(until);
                 effects.push(Effect::Invoke { request_id, service: service.clone(), deadline });
                 self.pending_commands.push(PendingCommand {
                     request_id,
@@ -212,10 +212,10 @@ impl Session {
 
     /// Queues a request until the link is ready. Its deadline stays the same, however often it is queued.
     pub(super) fn wait(&mut self, cx: Context<'_>, request: Waiting, effects: &mut Vec<Effect>) {
-        if self.waiting.len() >= cx.rules.open_max {
+        if self.waiting.len() >= cx.config.open_max {
             effects.push(refused_here(&request.service));
             note_failure(&request.service, CommandError::TooManyOpen, effects);
-            let response = TryLater::TooManyOpen.response(cx.rules, &request.open);
+            let response = TryLater::TooManyOpen.response(cx.config, &request.open);
             return self.respond(&request.open, response, effects);
         }
         self.waiting.push(request);
@@ -242,7 +242,7 @@ impl Session {
     fn with_pbx_ids(&self, cx: Context<'_>, mut service: Service, request_id: RequestId) -> Result<Service, Failure> {
         if let Some(leaf) = Features::of_service(&service) {
             let is_offered =
-                self.pbx.features().is_none_or(|offered| offered.offers(leaf)) && cx.rules.features.offers(leaf);
+                self.pbx.features().is_none_or(|offered| offered.offers(leaf)) && cx.config.features.offers(leaf);
             if !is_offered {
                 return Err(Failure::service_not_supported());
             }
@@ -251,7 +251,7 @@ impl Session {
         let mut has_unknown_call = false;
         service.for_each_connection_mut(|connection| {
             has_unknown_call |= !self.calls.contains(&connection.call);
-            *connection = ConnectionId::new(self.native_call(&connection.call), cx.rules.device_id(&self.appearance));
+            *connection = ConnectionId::new(self.native_call(&connection.call), cx.config.device_id(&self.appearance));
         });
         if has_unknown_call {
             return Err(no_such_call(&service));
@@ -297,12 +297,12 @@ impl Session {
         if !self.is_own(cx, device) {
             return None;
         }
-        Some(cx.rules.device_id(&self.appearance))
+        Some(cx.config.device_id(&self.appearance))
     }
 
     /// The digits that the PBX dials for a number in a request. `None`: the dial plan rejects it.
     fn digits_for(&self, cx: Context<'_>, number: &str) -> Option<String> {
-        cx.rules.numbers(&self.link).dialled(number).ok()
+        cx.config.numbers(&self.link).dialled(number).ok()
     }
 
     /// Marks the call that this service begins, so that a snapshot finds it if the answer is lost.
@@ -455,7 +455,7 @@ impl Session {
                 }
             }
         }
-        let Ok(found) = cx.rules.directory.appearance(&entry.sip, Some(device)) else { return false };
+        let Ok(found) = cx.config.user_index.appearance(&entry.sip, Some(device)) else { return false };
         found.device == entry.device && found.partition == entry.partition
     }
 

@@ -138,7 +138,7 @@ impl Session {
     pub(super) fn resolve_by_events(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
         while let Some((at, call)) = self.first_placed_call(cx) {
             let pending = self.pending_commands.remove(at);
-            let begun = ConnectionId::new(self.native_call(&call), cx.rules.device_id(&self.appearance));
+            let begun = ConnectionId::new(self.native_call(&call), cx.config.device_id(&self.appearance));
             let outcome = match pending.service {
                 Service::ConsultationCall { .. } => Outcome::ConsultationCall { initiated: begun },
                 _ => Outcome::MakeCall { calling: begun },
@@ -295,7 +295,7 @@ impl Session {
             if self.pbx.is_ready() && is_about_no_call(&pending.service) {
                 pending.request_id = self.next_request_id(cx, &pending.open);
                 pending.is_unresolved = false;
-                let deadline = cx.now.after_ms(cx.rules.request_timeout_ms);
+                let deadline = cx.now.after_ms(cx.config.request_timeout_ms);
                 effects.push(Effect::Invoke { request_id: pending.request_id, service: pending.service.clone(), deadline });
                 self.pending_commands.push(pending);
             } else {
@@ -328,7 +328,7 @@ impl Session {
     /// Answers that the result is not known. A CSTA failure would mean that the command was not carried out.
     fn answer_504(&mut self, cx: Context<'_>, pending: &PendingCommand, effects: &mut Vec<Effect>) {
         note_failure(&pending.service, CommandError::Unanswered, effects);
-        let response = self.dialog.answer(&pending.open, 504, reason_of(504), cx.rules, None);
+        let response = self.dialog.answer(&pending.open, 504, reason_of(504), cx.config, None);
         self.respond(&pending.open, response, effects);
     }
 

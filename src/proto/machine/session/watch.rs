@@ -1,7 +1,7 @@
 //! A watch is a session without a client. It only follows the calls of a phone, and moves between nodes like any session.
 
 use super::{Monitor, Session};
-use crate::id::{Moment, SessionId, WATCH_PREFIX};
+use crate::id::{Timestamp, SessionId, WATCH_PREFIX};
 use crate::machine::dialog::Dialog;
 use crate::machine::directory::Appearance;
 use crate::machine::profile::{Profile, is_phone_page};
@@ -13,7 +13,7 @@ const TARGET: &str = "sip:watch.phone-page.invalid";
 
 impl Session {
     /// `random`: makes its id unique.
-    pub fn watch(random: u64, appearance: Appearance, link: String, now: Moment) -> Self {
+    pub fn watch(random: u64, appearance: Appearance, link: String, now: Timestamp) -> Self {
         let id = SessionId::new(format!("{WATCH_PREFIX}{random:016x}"));
         let dialog = Dialog {
             call_id: id.to_string(),
@@ -58,7 +58,7 @@ impl Session {
         if is_phone_page(&self.dialog.user_agent) { "phone_page" } else { self.profile.name() }
     }
 
-    pub(super) fn expires_at(&self) -> Moment {
-        if self.is_watch() { Moment(u64::MAX) } else { self.dialog.expires_at }
+    pub(super) fn expires_at(&self) -> Timestamp {
+        if self.is_watch() { Timestamp(u64::MAX) } else { self.dialog.expires_at }
     }
 }

@@ -2,31 +2,31 @@
 
 use lyncpin_cluster::backoff::Backoff;
 
-use crate::id::Moment;
+use crate::id::Timestamp;
 use crate::machine::rules::{T1_MS, T2_MS, TIMER_F_MS};
 
 /// When a transaction that begins at this time is given up: Timer B, F or H.
-pub fn timeout_at(start: Moment) -> Moment {
+pub fn timeout_at(start: Timestamp) -> Timestamp {
     start.after_ms(TIMER_F_MS)
 }
 
 /// The next time at which a response to an INVITE is sent, until its ACK or PRACK arrives.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Retransmission {
-    pub at: Moment,
+    pub at: Timestamp,
     /// Between the last transmission and this one.
     pub interval_ms: u64,
 }
 
 impl Retransmission {
     /// For a response that is sent now for the first time.
-    pub fn first(now: Moment) -> Self {
+    pub fn first(now: Timestamp) -> Self {
         Self { at: now.after_ms(T1_MS), interval_ms: T1_MS }
     }
 
     /// For a response that is sent again now, after `interval_ms`. The interval doubles: for a final response up to T2
     /// (RFC 3261 §13.3.1.4), for a provisional one without a limit (RFC 3262 §3).
-    pub fn next(status: u16, interval_ms: u64, now: Moment) -> Self {
+    pub fn next(status: u16, interval_ms: u64, now: Timestamp) -> Self {
         let ceiling_ms = if status >= 200 { T2_MS } else { u64::MAX };
         let interval_ms = Backoff { first_ms: T1_MS, ceiling_ms }.after_ms(interval_ms);
         Self { at: now.after_ms(interval_ms), interval_ms }
@@ -41,8 +41,8 @@ mod tests {
 
     fn times(status: u16) -> Vec<u64> {
         let next = |last: &Retransmission| Some(Retransmission::next(status, last.interval_ms, last.at));
-        let all = successors(Some(Retransmission::first(Moment(0))), next);
-        all.take_while(|one| one.at < timeout_at(Moment(0))).map(|one| one.at.0).collect()
+        let all = successors(Some(Retransmission::first(Timestamp(0))), next);
+        all.take_while(|one| one.at < timeout_at(Timestamp(0))).map(|one| one.at.0).collect()
     }
 
     #[test]

@@ -37,7 +37,7 @@ impl SourceEntry {
         })
     }
 
-    /// For [`crate::machine::directory::Directory::placed`]: the order of the list.
+    /// For [`crate::machine::directory::UserIndex::placed`]: the order of the list.
     pub fn place(&self) -> u32 {
         ((self.source as u32) << RANK_BITS) | self.rank.min((1 << RANK_BITS) - 1)
     }
@@ -68,7 +68,7 @@ pub enum Unused {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Merged {
-    /// The entries in use. [`crate::machine::directory::Directory::new`] accepts them.
+    /// The entries in use. [`crate::machine::directory::UserIndex::new`] accepts them.
     pub entries: Vec<SourceEntry>,
     /// By source and id; at most [`CONFLICTS_MAX`].
     pub conflicts: Vec<Conflict>,
@@ -172,7 +172,7 @@ impl Source {
     /// The source of an entry with this [`SourceEntry::place`].
     pub fn of_place(place: u32) -> Self {
         match place >> RANK_BITS {
-            0 => Self::Entered,
+            0 => Self::Manual,
             1 => Self::File,
             _ => Self::ActiveDirectory,
         }
@@ -181,7 +181,7 @@ impl Source {
     /// The source's name within a sentence.
     pub fn name(self) -> &'static str {
         match self {
-            Self::Entered => "the list of entered users",
+            Self::Manual => "the list of entered users",
             Self::File => "the users file",
             Self::ActiveDirectory => "Active Directory",
         }
@@ -221,7 +221,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::machine::directory::Directory;
+    use crate::machine::directory::UserIndex;
 
     fn entry(source: Source, user: &str, device: &str) -> SourceEntry {
         let appearance = Appearance::new(format!("sip:{user}@contoso.com"), format!("tel:+1425555{device}"), device);
@@ -240,12 +240,12 @@ mod tests {
             entry(ActiveDirectory, "alice", "5109"),
             entry(File, "Alice", "5102"),
             entry(File, "alice", "5103"),
-            entry(Entered, "bob", "5104"),
+            entry(Manual, "bob", "5104"),
             entry(File, "bob", "5104"),
             entry(ActiveDirectory, "carol", "5105"),
         ]);
         let expected =
-            [(Entered, "bob 5104"), (File, "Alice 5102"), (File, "alice 5103"), (ActiveDirectory, "carol 5105")];
+            [(Manual, "bob 5104"), (File, "Alice 5102"), (File, "alice 5103"), (ActiveDirectory, "carol 5105")];
         assert_eq!(used(&merged), expected);
         let overruled = |id: &str| Conflict {
             source: ActiveDirectory,
@@ -265,7 +265,7 @@ mod tests {
 
     #[test]
     fn a_faulty_or_repeated_entry_costs_only_itself() {
-        let mut faulty = entry(Source::Entered, "alice", "5101");
+        let mut faulty = entry(Source::Manual, "alice", "5101");
         faulty.appearance.line = "5101".into();
         let mut repeated = entry(Source::File, "alice", "5101");
         repeated.id = "second".into();
@@ -286,7 +286,7 @@ mod tests {
     type DrawnFields = (usize, usize, usize, usize, bool);
 
     fn drawn((n, (source, user, device, line, licensed)): (usize, &DrawnFields)) -> SourceEntry {
-        let source = [Source::Entered, Source::File, Source::ActiveDirectory][*source];
+        let source = [Source::Manual, Source::File, Source::ActiveDirectory][*source];
         let sip = ["sip:alice@contoso.com", "sip:Alice@contoso.com", "sip:bob@CONTOSO.com", "carol"][*user];
         let device = ["5101", "SEP1", "sep1", ""][*device];
         let mut appearance =
@@ -311,7 +311,7 @@ mod tests {
             let users: BTreeSet<String> = valid.map(|entry| user_key(&entry.appearance)).collect();
             let served: BTreeSet<String> = merged.entries.iter().map(|entry| user_key(&entry.appearance)).collect();
             prop_assert_eq!(users, served);
-            let user_list = Directory::new(merged.entries.iter().map(|entry| entry.appearance.clone()));
+            let user_list = UserIndex::new(merged.entries.iter().map(|entry| entry.appearance.clone()));
             prop_assert!(user_list.is_ok(), "{:?}", user_list.err());
         }
     }

@@ -14,7 +14,8 @@ use super::text_rows::TextRows;
 #[schema(as = UserSource)]
 pub enum Source {
     /// An administrator entered it on the page, through the API or by an import.
-    Entered,
+    #[serde(rename = "entered")]
+    Manual,
     /// `[[user]]` and `[users] file`.
     File,
     ActiveDirectory,

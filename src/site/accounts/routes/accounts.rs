@@ -170,7 +170,7 @@ async fn add(State(state): Shared, JsonBody(new): JsonBody<NewAccount>) -> Resul
     let added = account.clone();
     store.change(move |book| book.add(account.clone())).await?;
     // A former account of this name may still be stored as a holder.
-    release_local(&*backend, &added, Release::IfHolder).await;
+    release_local(&*backend, &added, Release::IfOwner).await;
     let warning = unknown_user(&state, added.user).await.unwrap_or_default();
     Ok(Done::new(format!("{name} may sign in as {role}{warning}")))
 }

@@ -25,7 +25,7 @@ use lyncpin_proto::machine::user_list::{ListedUser, Source};
 use lyncpin_users::feature::Users;
 use lyncpin_users::files::{complete_line, unused_address};
 use lyncpin_users::identity::Description;
-use lyncpin_users::routes::list::{Invalid, dial_plan, entered, field_problems, listed, unfit};
+use lyncpin_users::routes::list::{Invalid, dial_plan, manual_user, field_problems, listed, unfit};
 use lyncpin_users::view::{EnteredUser, FieldProblemView};
 use lyncpin_users::{ListedEntry, UserList, shared_phone};
 use serde::{Deserialize, Serialize};
@@ -185,7 +185,7 @@ fn address_for(list: &UserList, user: &ListedUser) -> String {
         taken.extend(user_hash(&entry.appearance.sip));
         let before = Description::from(&entry);
         let is_same = before.shares_name(&row) && before.likeness(&row) > 1 && before.shared_key(&row).is_some();
-        if source == Source::Entered && is_same {
+        if source == Source::Manual && is_same {
             proved.insert(entry.appearance.sip);
         }
     }
@@ -232,15 +232,15 @@ async fn store(state: &AdminState, user: ListedUser, account: Option<Account>) -
     let mut done = format!("{} was added", user.label());
     let (list, entry) = (users.list.clone(), appearance.clone());
     let mut warnings = Vec::from_iter(run_blocking(move || shared_phone(&list, entry)).await);
-    let is_new = entered(state, appearance.clone()).await.is_none();
+    let is_new = manual_user(state, appearance.clone()).await.is_none();
     people.around(users.save_user(user, 0)).await?;
-    let (id, version) = entered(state, appearance).await.map(|saved| (saved.id, saved.version)).unwrap_or_default();
+    let (id, version) = manual_user(state, appearance).await.map(|saved| (saved.id, saved.version)).unwrap_or_default();
     let Some(account) = account else { return Ok(AddedPerson { id, done, warnings }) };
 
     let incomplete = |error: ApiError| ApiError::failed(AccountRefusal::Incomplete(error));
     let new = account.clone();
     match SiteAccounts::of(&*backend)?.change(move |book| put(book, &new)).await {
-        Ok(()) => release_local(&*backend, &account, Release::IfHolder).await,
+        Ok(()) => release_local(&*backend, &account, Release::IfOwner).await,
         // Another administrator has taken the name since the check.
         Err(refusal @ ApiError::Refused(_)) => {
             if is_new {

@@ -3,12 +3,12 @@
 use lyncpin_node::actor::personal_phone;
 use lyncpin_node::calls::PhoneCall;
 use lyncpin_proto::machine::call_journal::result::CallResult;
-use lyncpin_proto::machine::personal_phone::PersonalPhone;
+use lyncpin_proto::machine::personal_phone::UserProfile;
 
 use super::*;
 
-fn phone_record(people: &People, user: &str) -> PersonalPhone {
-    people.register.0.load(&personal_phone::key(user)).unwrap().unwrap().value
+fn phone_record(people: &People, user: &str) -> UserProfile {
+    people.registry.0.load(&personal_phone::key(user)).unwrap().unwrap().value
 }
 
 /// The results in a user's journals, newest first.
@@ -136,7 +136,7 @@ async fn a_person_who_never_signed_in_gets_the_call_backs_of_a_shared_phone() {
     };
     upgrade(store, async |people| {
         assert_eq!([owes(people, "anna@x.test"), owes(people, "bert@x.test")], [["tel:030100", "tel:030200"]; 2]);
-        assert_eq!(people.register.0.store().scan(CALL_BACKS).len(), 2);
+        assert_eq!(people.registry.0.store().scan(CALL_BACKS).len(), 2);
     })
     .await;
 }
@@ -167,9 +167,9 @@ async fn the_calls_of_an_account_that_has_left_an_address_wait_for_it_unseen() {
     };
     upgrade(store, async |people| {
         assert!(owes(people, "desk@x.test").is_empty() && !stored_text(people, "site/phones/").contains("030100"));
-        let mut call_back = people.register.0.load_all::<CallBack>(CALL_BACKS).next().unwrap().unwrap().value;
+        let mut call_back = people.registry.0.load_all::<CallBack>(CALL_BACKS).next().unwrap().unwrap().value;
         assert_eq!(json!(call_back.accounts), json!({ "guid": id("desk@x.test") }));
-        let moved = people.register.person_at(&Address::of("anna@x.test"));
+        let moved = people.registry.person_at(&Address::of("anna@x.test"));
         call_back.move_account("guid", &moved);
         assert!(call_back.owed_by.contains(&Owner::Person(moved)) && call_back.call.number == "tel:030100");
     })
@@ -191,8 +191,8 @@ async fn the_stored_bytes_keep_no_number_beyond_its_retention_also_after_the_mar
     let mut phone = phone_record(&people, "sip:anna@x.test");
     follow(&people).await;
     phone.add_favourite("tel:110");
-    let put = |_: Option<&PersonalPhone>| Ok::<_, !>(Edit::Put(phone.clone()));
-    people.register.0.edit("site/phones/anna@x.test", put).await.unwrap();
+    let put = |_: Option<&UserProfile>| Ok::<_, !>(Edit::Put(phone.clone()));
+    people.registry.0.edit("site/phones/anna@x.test", put).await.unwrap();
     assert_eq!(owes(&people, "anna@x.test"), ["tel:030100"]);
     assert!(!stored_text(&people, "").contains("030999") && !stored_text(&people, "site/phones/").contains("030100"));
 }

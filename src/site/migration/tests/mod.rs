@@ -72,7 +72,7 @@ async fn old_site(fill: impl AsyncFn(&People)) -> (People, Arc<CrashingStore>) {
     let store = Arc::new(CrashingStore::default());
     let mut people = People::with_store(store.clone(), &examine("[calls]\nlist = \"full\"").config).await;
     fill(&people).await;
-    remove::<{ RecordType::MigrationMark as u8 }>(&people.register.0, MARK).await.unwrap();
+    remove::<{ RecordType::MigrationMark as u8 }>(&people.registry.0, MARK).await.unwrap();
     people.restart(Some("provider"));
     (people, store)
 }
@@ -107,7 +107,7 @@ async fn upgrade(fill: impl AsyncFn(&People), check: impl AsyncFn(&People)) {
         }
         check(&people).await;
         follow(&people).await;
-        assert!(is_marked(&people.register.0) && !people.has_old_members().await && !people.has_waiting_forms().await);
+        assert!(is_marked(&people.registry.0) && !people.has_old_members().await && !people.has_waiting_forms().await);
         if !has_crashed {
             return;
         }
@@ -116,14 +116,14 @@ async fn upgrade(fill: impl AsyncFn(&People), check: impl AsyncFn(&People)) {
 
 /// The bytes of all records with this prefix, uncompressed.
 fn stored_text(people: &People, prefix: &str) -> String {
-    let records = people.register.0.store().scan(prefix);
+    let records = people.registry.0.store().scan(prefix);
     let bodies = records.iter().map(|record| expand(&record.body, Journal::DICTIONARY).unwrap());
     String::from_iter(bodies.map(|body| String::from_utf8_lossy(&body).into_owned()))
 }
 
 async fn put<const KIND: u8>(people: &People, key: &str, body: Value) {
     let put = |_: Option<&Raw<KIND>>| Ok::<_, !>(Edit::Put(Raw(body.clone())));
-    people.register.0.edit(key, put).await.unwrap();
+    people.registry.0.edit(key, put).await.unwrap();
 }
 
 fn hash(text: &str) -> String {
@@ -142,8 +142,8 @@ fn id(address: &str) -> Value {
 
 /// The numbers of a person's call-backs, sorted, each with whether it is open.
 fn call_backs(people: &People, address: &str) -> Vec<(String, bool)> {
-    let owner = Owner::Person(people.register.person_at(&Address::of(address)));
-    let all = people.register.0.load_all::<CallBack>(CALL_BACKS).map(|stored| stored.unwrap().value);
+    let owner = Owner::Person(people.registry.person_at(&Address::of(address)));
+    let all = people.registry.0.load_all::<CallBack>(CALL_BACKS).map(|stored| stored.unwrap().value);
     let mut own = Vec::from_iter(
         all.filter(|one| one.owed_by.contains(&owner)).map(|one| (one.call.number.clone(), one.is_pending())),
     );
@@ -179,14 +179,14 @@ async fn only_the_first_start_delays_the_page_and_commits() {
 async fn a_node_that_cannot_commit_admits_people() {
     let (mut people, store) = old_site(async |_| {}).await;
     store.lacks_quorum.store(true, Ordering::Relaxed);
-    people.migration = Migration::new(&people.register.0, true);
+    people.migration = Migration::new(&people.registry.0, true);
     assert!(admits(&people), "it serves alone");
 
     people.restart(None);
     let people = Arc::new(people);
     tokio::select! {
         never = people.clone().follow() => match never {},
-        () = people.migration.wait() => assert!(*people.migration.admits.borrow() && !is_marked(&people.register.0)),
+        () = people.migration.wait() => assert!(*people.migration.admits.borrow() && !is_marked(&people.registry.0)),
     }
 }
 
@@ -196,7 +196,7 @@ async fn a_node_waits_for_the_other_one_until_that_is_fenced() {
     let other = Records::join(store, "node2").await.unwrap();
     WORKER.enter(&other, SEAT).await.unwrap();
     assert!(tokio::time::timeout(50 * SEAT_INTERVAL, people.review()).await.is_err() && !is_marked(&other));
-    people.register.0.fence(other.incarnation()).await.unwrap();
+    people.registry.0.fence(other.incarnation()).await.unwrap();
     people.review().await.unwrap();
     assert!(is_marked(&other));
 }

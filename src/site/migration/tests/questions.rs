@@ -36,19 +36,19 @@ impl Row<'_> {
         json!({ "user": self.user(""), "employee_id": null, "is_disabled": false, "absent": absent, "line": 2 })
     }
 
-    /// The register's record of 0.7 for this listed person, without a question.
+    /// The registry's record of 0.7 for this listed person, without a question.
     fn record(self, people: &People) -> Value {
         let entry = people.list.entries().find(|entry| Address::of(&entry.user.appearance.sip).as_str() == self.0);
-        let mut holder =
+        let mut person =
             json!({ "id": id(self.0), "state": "listed", "since_ms": 0, "description": self.description() });
-        if let Some(entry) = entry.filter(|entry| entry.source == Source::Entered) {
-            holder["marks"] = json!({ "entries": [entry.user.id] });
+        if let Some(entry) = entry.filter(|entry| entry.source == Source::Manual) {
+            person["marks"] = json!({ "entries": [entry.user.id] });
         } else {
-            holder["marks"] = json!({ "in_file": { "name": self.2, "device": self.1 } });
-            holder["file_rows"] = json!([self.user(self.0)]);
+            person["marks"] = json!({ "in_file": { "name": self.2, "device": self.1 } });
+            person["file_rows"] = json!([self.user(self.0)]);
         }
-        holder["guard"] = json!({ "phones": [{ "hash": self.phone_hash(), "asked_ms": 0 }] });
-        json!({ "address": self.0, "holder": holder, "generation": 0 })
+        person["guard"] = json!({ "phones": [{ "hash": self.phone_hash(), "asked_ms": 0 }] });
+        json!({ "address": self.0, "holder": person, "generation": 0 })
     }
 
     /// The same while a question closes the person's page.
@@ -100,9 +100,9 @@ async fn put_conflict(people: &People, conflict: Value) {
 /// Stores the placeholder of 0.7 for a phone that only a waiting row has, and returns its address.
 async fn put_placeholder(people: &People, phone: &str) -> String {
     let address = placeholder(phone);
-    let holder = json!({ "id": id(&address), "state": "vacant", "marks": {}, "since_ms": 0 });
+    let person = json!({ "id": id(&address), "state": "vacant", "marks": {}, "since_ms": 0 });
     let kept_calls = Row(&address, phone, "").kept_calls(true);
-    put_record(people, json!({ "address": address, "holder": holder, "generation": 0, "kept_calls": kept_calls }))
+    put_record(people, json!({ "address": address, "holder": person, "generation": 0, "kept_calls": kept_calls }))
         .await;
     address
 }
@@ -154,7 +154,7 @@ async fn the_keys_decide_the_open_questions_of_0_7_and_successors_inherit_the_ca
     let (new_dora, finn) = (Row(dora.0, "5103", "Dora Kurz"), Row(emil.0, "5104", "Finn Wolf"));
     let store = async |people: &People| {
         people.read_file(&table(&[dora, emil])).await;
-        people.publish(Source::Entered, &table(&[anna, bert])).await;
+        people.publish(Source::Manual, &table(&[anna, bert])).await;
         add_accounts(people, &[anna, bert, dora, emil]).await;
         for row in [anna, bert, dora, emil] {
             put_record(people, row.closed_record(people)).await;
@@ -194,9 +194,9 @@ async fn the_calls_that_0_7_has_kept_go_to_a_newcomer_and_follow_a_move() {
     let [anna, carl] = [Row("anna@x.test", "5101", "Anna Berg"), Row("carl@x.test", "5103", "Carl Roth")];
     let [bert, sue] = [Row("bert@x.test", "5101", "Bert Ulm"), Row("sue@x.test", "5101", "Sue Dahl")];
     let store = async |people: &People| {
-        people.publish(Source::Entered, &table(&[anna, carl])).await;
+        people.publish(Source::Manual, &table(&[anna, carl])).await;
         add_accounts(people, &[anna, carl]).await;
-        people.publish(Source::Entered, &table(&[anna, carl, bert, sue])).await;
+        people.publish(Source::Manual, &table(&[anna, carl, bert, sue])).await;
         let mut guarded = anna.record(people);
         guarded["holder"]["guard"]["phones"][0] = json!({ "hash": anna.phone_hash(), "sharers": [id(sue.0)], "newcomers": [id(bert.0)], "asked_ms": earlier_ms() });
         guarded["kept_calls"] = anna.kept_calls(true);
@@ -218,7 +218,7 @@ async fn the_calls_that_0_7_has_kept_go_to_a_newcomer_and_follow_a_move() {
         // The calls of Carl's former phone wait for its next person.
         assert!(people.has_waiting_forms().await && lists(people, "carl", "5103", &[carl.0]));
         let rows = [anna, bert, sue, Row(carl.0, "5104", "Karl Roth"), Row("dan@x.test", "5103", "Dan Moor")];
-        people.publish(Source::Entered, &table(&rows)).await;
+        people.publish(Source::Manual, &table(&rows)).await;
         follow(people).await;
         people.add_account("dan", "5103").await;
         assert_eq!(["carl", "dan"].map(|account| lists(people, account, "5103", &[carl.0])), [false, true]);
@@ -234,7 +234,7 @@ async fn store_held_import(people: &People) {
     let mut after = Vec::from_iter(texts.iter().zip(names).map(|([_, new, phone], name)| Row(new, phone, name)));
     before.push(Row("zoe@x.test", "5107", "Zoe Winter"));
     after.extend([Row("yusuf@y.test", "5107", "Yusuf Demir"), Row("vera@y.test", "5108", "Vera Ott")]);
-    people.publish(Source::Entered, &table(&before)).await;
+    people.publish(Source::Manual, &table(&before)).await;
     add_accounts(people, &before).await;
     for (row, next) in before.iter().zip(&after) {
         let is_held_back = row.2 == next.2;
@@ -266,7 +266,7 @@ async fn check_held_import(people: &People) {
     people.add_account("vera", "5108").await;
     assert!(lists(people, "vera", "5108", &[&placeholder("5108")]));
     assert_eq!(owes(people, "vera@y.test"), ["tel:+49305108"]);
-    assert_eq!(people.register.0.store().scan("site/users/held/"), []);
+    assert_eq!(people.registry.0.store().scan("site/users/held/"), []);
 }
 
 #[tokio::test]
@@ -287,12 +287,12 @@ async fn a_leaver_of_0_7_stays_out_until_her_exception_is_removed() {
     };
     upgrade(store, async |people| {
         let has_access = || {
-            let has_lync = people.list.in_use().directory.appearance("sip:anna@x.test", None).is_ok();
+            let has_lync = people.list.in_use().user_index.appearance("sip:anna@x.test", None).is_ok();
             [has_lync, !people.phones_of("anna").is_empty()]
         };
         assert_eq!(has_access(), [false; 2]);
         // It removes all other entries, and so her exception.
-        people.publish(Source::Entered, &table(&[Row("gus@x.test", "5107", "Gus Holm")])).await;
+        people.publish(Source::Manual, &table(&[Row("gus@x.test", "5107", "Gus Holm")])).await;
         assert_eq!(has_access(), [false; 2]);
 
         let exception = people.list.entries().find(|entry| !entry.user.appearance.licensed).unwrap().user.id;
@@ -308,7 +308,7 @@ async fn a_leaver_of_0_7_stays_out_until_her_exception_is_removed() {
 async fn a_contested_person_of_0_7_sees_no_earlier_call() {
     let desk = Row("desk@x.test", "5101", "Anna Berg");
     let store = async |people: &People| {
-        people.publish(Source::Entered, &table(&[desk])).await;
+        people.publish(Source::Manual, &table(&[desk])).await;
         add_accounts(people, &[desk]).await;
         let mut record = desk.record(people);
         record["holder"]["is_contested"] = json!(true);
@@ -328,7 +328,7 @@ async fn the_people_of_0_5_keep_their_accounts_and_calls_without_a_question() {
     let [bert, namesake] = [Row("b1@x.test", "5102", "Bert"), Row("b2@x.test", "5103", "Bert")];
     let store = async |people: &People| {
         people.read_file(&table(&[dora, emil])).await;
-        people.publish(Source::Entered, &table(&[bert, namesake])).await;
+        people.publish(Source::Manual, &table(&[bert, namesake])).await;
         add_accounts(people, &[dora, emil, bert, namesake]).await;
         for row in [dora, emil, bert, namesake] {
             let mut marks = row.record(people)["holder"]["marks"].take();
@@ -336,17 +336,17 @@ async fn the_people_of_0_5_keep_their_accounts_and_calls_without_a_question() {
                 // That version has read one column of a name.
                 in_file["name"] = json!(row.2.split(' ').next());
             }
-            let holder = json!({ "id": id(row.0), "state": "listed", "marks": marks, "since_ms": 0, "subject": row.1 });
-            put_record(people, json!({ "address": row.0, "holder": holder, "generation": 0 })).await;
+            let person = json!({ "id": id(row.0), "state": "listed", "marks": marks, "since_ms": 0, "subject": row.1 });
+            put_record(people, json!({ "address": row.0, "holder": person, "generation": 0 })).await;
         }
     };
     upgrade(store, async |people| {
-        people.publish(Source::Entered, &table(&[bert, namesake])).await;
+        people.publish(Source::Manual, &table(&[bert, namesake])).await;
         assert_eq!(people.asked().await, 0);
         for (account, row) in [("dora", dora), ("emil", emil), ("b1", bert), ("b2", namesake)] {
             assert_eq!(people.phones_of(account), [row.1]);
             assert!(lists(people, account, row.1, &[row.0]), "{account}");
-            let binding = people.register.address_record(&Address::of(row.0)).holder.binding.unwrap();
+            let binding = people.registry.address_record(&Address::of(row.0)).person.binding.unwrap();
             assert_eq!([&binding.registration, &binding.name], ["provider", row.0]);
         }
     })
@@ -375,21 +375,21 @@ fn missing(address: &str, phone: &str) -> Value {
     })
 }
 
-/// Gives Finn an account, and then stores a register in which the desk's row has this name, and is a new person.
+/// Gives Finn an account, and then stores a registry in which the desk's row has this name, and is a new person.
 async fn store_candidate(people: &People, finn: Row<'_>, name: &str, moved: Value, missing: Vec<(&str, Value)>) {
     people.read_file(&desk_file(finn.0, finn.2, finn.1)).await;
     people.add_account("finn", finn.1).await;
     // Version 0.6 has given an account its person before it moved that person.
-    let person = people.register.person_at(&Address::of(finn.0));
+    let person = people.registry.person_at(&Address::of(finn.0));
     people.change_accounts(vec![person], |book, id| book.name_person("finn", id.clone())).await.unwrap();
-    let holder = json!({
+    let registered = json!({
         "id": candidate(), "state": "listed", "since_ms": ASKED_MS,
         "marks": { "in_file": { "name": name, "device": "5101" } },
         "description": { "address": DESK, "names": [name], "mails": ["team@x.test"], "phones": ["5101"] },
     });
-    put_record(people, json!({ "address": DESK, "holder": holder, "generation": ASKED_MS, "moved": moved })).await;
-    for (address, holder) in missing {
-        put_record(people, json!({ "address": address, "holder": holder, "generation": 0 })).await;
+    put_record(people, json!({ "address": DESK, "holder": registered, "generation": ASKED_MS, "moved": moved })).await;
+    for (address, registered) in missing {
+        put_record(people, json!({ "address": address, "holder": registered, "generation": 0 })).await;
     }
     people.take_file(&desk_file(DESK, name, "5101")).await;
 }
@@ -428,7 +428,7 @@ async fn a_candidate_of_two_namesakes_becomes_neither() {
     };
     upgrade(store, async |people| {
         assert_eq!(people.asked().await, 0);
-        assert_eq!(json!(people.register.person_at(&Address::of(DESK))), candidate());
+        assert_eq!(json!(people.registry.person_at(&Address::of(DESK))), candidate());
         assert_eq!(people.address_of_account("finn"), Some(Address::of("a@x.test")));
     })
     .await;
@@ -438,7 +438,7 @@ async fn a_candidate_of_two_namesakes_becomes_neither() {
 async fn a_page_stays_closed_and_a_removed_person_keeps_the_call_backs_until_the_migration() {
     let anna = Row("anna@x.test", "5101", "Anna Berg");
     let (people, _) = old_site(async |people| {
-        people.publish(Source::Entered, &table(&[anna])).await;
+        people.publish(Source::Manual, &table(&[anna])).await;
         add_accounts(people, &[anna]).await;
         let mut record = anna.closed_record(people);
         record["kept_calls"][0]["person"]["generation"] = json!(7);
@@ -448,9 +448,9 @@ async fn a_page_stays_closed_and_a_removed_person_keeps_the_call_backs_until_the
     let person =
         |generation| lyncpin_proto::machine::person_id::PersonId { first_address: Address::of(anna.0), generation };
     assert!(people.phones_of("anna").is_empty());
-    assert_eq!([7, 8].map(|generation| people.register.is_forgotten(&person(generation))), [false, true]);
+    assert_eq!([7, 8].map(|generation| people.registry.is_forgotten(&person(generation))), [false, true]);
     follow(&people).await;
-    assert!(people.phones_of("anna") == ["5101"] && people.register.is_forgotten(&person(7)));
+    assert!(people.phones_of("anna") == ["5101"] && people.registry.is_forgotten(&person(7)));
 }
 
 #[tokio::test]

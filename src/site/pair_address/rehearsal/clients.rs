@@ -107,7 +107,7 @@ fn front_ends(node: &Node) -> Vec<NextHop> {
     struct WithDialog {
         dialog: Dialog,
     }
-    let is_secure = node.rules.load().via_transport == "TLS";
+    let is_secure = node.session_config.load().via_transport == "TLS";
     let mut sessions: HashMap<NextHop, usize> = HashMap::new();
     for record in node.records.store().scan(record::PREFIX).iter().filter(|one| !one.key.starts_with(record::WATCHES)) {
         if let Ok(WithDialog { dialog }) = part_of::<Session, WithDialog>(record)

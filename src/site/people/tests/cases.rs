@@ -78,7 +78,7 @@ async fn two_accounts_that_share_an_address_during_a_swap_both_stay_listed() {
         people.add_account("anna", "5101").await;
         people.add_account("bert", "5102").await;
         people.read_domain(&domain("right", "right")).await;
-        assert!(people.register.all().all(|record| record.holder.state == machine::State::Listed));
+        assert!(people.registry.all().all(|record| record.person.state == machine::State::Listed));
         people.read_domain(&domain("right", "left")).await;
         assert_eq!([people.phones_of("anna"), people.phones_of("bert")], [["5101"], ["5102"]]);
     }
@@ -88,8 +88,8 @@ async fn two_accounts_that_share_an_address_during_a_swap_both_stay_listed() {
 async fn a_record_of_an_older_version_accepts_a_fuller_name_but_no_other_one() {
     for (name, phone) in [("Anna", "5101"), ("Anna Berg", "5101"), ("Carl", "")] {
         let people = anna_in_a_file().await;
-        let forget = |record: &mut machine::AddressRecord| record.holder.description.take().map(drop).ok_or(());
-        people.register.edit(&[people.user_at("5101")], forget).await.unwrap();
+        let forget = |record: &mut machine::AddressRecord| record.person.description.take().map(drop).ok_or(());
+        people.registry.edit(&[people.user_at("5101")], forget).await.unwrap();
         people.read_file(&file(name)).await;
         assert_eq!(people.phones_of("anna").concat(), phone, "{name}");
     }
@@ -119,7 +119,7 @@ async fn edit_address(people: &People, phone: &str, address: &str) {
 
 #[tokio::test]
 async fn an_edit_to_the_address_of_a_colleague_merges_no_people() {
-    for source in [Source::File, Source::Entered] {
+    for source in [Source::File, Source::Manual] {
         let people = People::in_memory().await;
         publish(&people, source, &[ANN]).await;
         people.import_table(&table(&[["Bert Ulm", "bert", "bert", "5102"]]), false, &Answers::default()).await;
@@ -140,7 +140,7 @@ async fn a_domain_account_with_an_exception_can_be_renamed_without_a_question() 
     let domain = |name| format!("{DOMAIN}ann@x.test,tel:5101,5101,{name},ann@x.test,1\n");
     people.read_domain(&domain("Ann Lee")).await;
     people.add_account("ann", "5101").await;
-    publish(&people, Source::Entered, &[["Ann Lee", "ann", "ann", "5103"]]).await;
+    publish(&people, Source::Manual, &[["Ann Lee", "ann", "ann", "5103"]]).await;
     people.read_domain(&domain("Ann Roth")).await;
     assert_eq!((people.phones_of("ann").concat().as_str(), people.asked().await), ("5103", 0));
 }
@@ -178,7 +178,7 @@ async fn a_whole_column_closes_no_page_although_only_one_person_has_an_account()
 async fn an_unchanged_list_keeps_a_mail_address_from_the_card() {
     let table = "Name,Extension\nAnna Berg,5101\n";
     let people = imported(table).await;
-    let mut entry = source_rows::entered(&people.list).next().unwrap();
+    let mut entry = source_rows::manual_rows(&people.list).next().unwrap();
     entry.user.person.mail = "anna@x.test".into();
     let user = entry.user.clone();
     source_rows::revise(&people.list, vec![(user.id.clone(), Some(entry))]).await.unwrap();
@@ -198,7 +198,7 @@ async fn an_employee_id_proves_a_person_who_keeps_only_a_part_of_the_name() {
 
 #[tokio::test]
 async fn a_successor_whose_row_comes_before_the_leaver_goes_is_a_new_person() {
-    for source in [Source::File, Source::Entered] {
+    for source in [Source::File, Source::Manual] {
         let amy = ["Amy Low", "ann", "amy", "5102"];
         let people = People::in_memory().await;
         publish(&people, source, &[ANN]).await;
@@ -212,18 +212,18 @@ async fn a_successor_whose_row_comes_before_the_leaver_goes_is_a_new_person() {
 #[tokio::test]
 async fn namesakes_without_addresses_stay_apart() {
     let people = imported("Name,Extension\nMüller,5101\nMüller,5102\n").await;
-    people.publish(Source::Entered, "Name,Extension\nMüller,5103\nMüller,5102\n").await;
+    people.publish(Source::Manual, "Name,Extension\nMüller,5103\nMüller,5102\n").await;
     assert_eq!(people.phones_of("anna"), ["5103"]);
-    people.publish(Source::Entered, "Name,Extension\nMüller,5102\n").await;
+    people.publish(Source::Manual, "Name,Extension\nMüller,5102\n").await;
     assert_eq!(people.phones_of("anna"), NO_PHONE);
 }
 
 #[tokio::test]
 async fn a_leaver_does_not_get_the_new_phone_of_a_namesake_without_an_account() {
     let people = imported("Name,Extension\nMüller,5101\nMüller,5102\n").await;
-    people.publish(Source::Entered, "Name,Extension\nMüller,5103\n").await;
+    people.publish(Source::Manual, "Name,Extension\nMüller,5103\n").await;
     assert_eq!(people.phones_of("anna"), NO_PHONE);
-    people.publish(Source::Entered, "Name,Extension\nMüller,5101\nMüller,5103\n").await;
+    people.publish(Source::Manual, "Name,Extension\nMüller,5101\nMüller,5103\n").await;
     assert_eq!(people.phones_of("anna"), ["5101"]);
 }
 
@@ -244,7 +244,7 @@ async fn a_disabled_leaver_does_not_become_a_successor_with_her_address_and_surn
     let people = imported(&format!("{header}Anna Miller,5101,am@x.test,Active\n")).await;
     let next = format!("{header}Anna Miller,5101,am@x.test,Left\nAdam Miller,5101,am@x.test,Active\n");
     for _ in 0..2 {
-        people.publish(Source::Entered, &next).await;
+        people.publish(Source::Manual, &next).await;
         assert_eq!((people.phones_of("anna").len(), people.users_at("5101").len()), (0, 1));
     }
 }
@@ -275,7 +275,7 @@ async fn a_typed_cell_is_named_and_keeps_the_phone_of_its_person_and_no_leaver()
         let next = format!("{header}\nAnna,{cell},a@x.test\nDirk,{cell},{cell}\nCarl,5103,c@x.test\n");
         let problems = people.preview(&next, true, &Answers::default()).view.problems;
         assert!(problems.iter().any(|one| one.value == Some(format!("{cell:?}"))), "{problems:?}");
-        people.publish(Source::Entered, &next).await;
+        people.publish(Source::Manual, &next).await;
         assert_eq!((people.phones_of("anna").concat().as_str(), people.list.entries().count()), ("5101", 2), "{cell}");
     }
 }
@@ -300,7 +300,7 @@ async fn ids_that_slip_into_other_rows_give_no_account_another_phone() {
         }
         lines.concat()
     };
-    for source in [Source::File, Source::Entered] {
+    for source in [Source::File, Source::Manual] {
         for (accounts, ids) in [
             (0..3, [2, 1, 3, 0]),
             (0..3, [2, 3, 1, 0]),
@@ -315,7 +315,7 @@ async fn ids_that_slip_into_other_rows_give_no_account_another_phone() {
             for n in accounts.clone() {
                 people.add_account(NAMES[n], &format!("510{n}")).await;
             }
-            if source == Source::Entered {
+            if source == Source::Manual {
                 let problems = people.preview(&table(ids), true, &Answers::default()).view.problems;
                 assert!(problems.iter().any(|one| one.message.contains("id is ignored")), "{ids:?} {problems:?}");
             }
@@ -345,7 +345,7 @@ const ZOE_WITH_ID_OF_BERT: (&str, &str, &str, &str) = ("2", "Zoe Young", "zoe", 
 
 #[tokio::test]
 async fn a_leaver_does_not_return_by_his_id_in_the_row_of_a_newcomer() {
-    for source in [Source::File, Source::Entered] {
+    for source in [Source::File, Source::Manual] {
         let people = People::in_memory().await;
         people.publish(source, &table_with_ids(&[ANNA, BERT])).await;
         people.add_account("bert", "5102").await;
@@ -361,7 +361,7 @@ async fn a_leaver_does_not_return_by_his_id_in_the_row_of_a_newcomer() {
 
 #[tokio::test]
 async fn a_person_keeps_his_phone_if_a_newcomer_displaces_his_id_or_his_row_has_a_remark() {
-    for source in [Source::File, Source::Entered] {
+    for source in [Source::File, Source::Manual] {
         for changed in [
             vec![ANNA, ZOE_WITH_ID_OF_BERT, ("3", "Bert Ulm", "bert", "5102")],
             vec![ANNA, ZOE_WITH_ID_OF_BERT, ("3", "Bert Ulm", "bert", "TBD")],
@@ -389,7 +389,7 @@ async fn ids_that_are_sorted_together_with_the_names_are_held_back() {
         };
         format!("sip,line,device,name,employee_id\n{}", String::from_iter(names.iter().enumerate().map(line)))
     };
-    for source in [Source::File, Source::Entered] {
+    for source in [Source::File, Source::Manual] {
         let people = People::in_memory().await;
         people.publish(source, &table(0)).await;
         for (n, name) in names.iter().enumerate() {
@@ -409,7 +409,7 @@ async fn ids_that_are_sorted_together_with_the_names_are_held_back() {
 async fn a_newcomer_inherits_nothing_by_an_id_that_counts_the_rows() {
     let table = |rows: &str| format!("Employee ID,Name,Extension,E-Mail\n{rows}\n");
     let people = imported(&table("1,Bert,5102,b@x.test\n2,Carl,5103,c@x.test\n3,Anna,5101,a@x.test")).await;
-    people.publish(Source::Entered, &table("1,Carl,5103,c@x.test\n2,Dora,5104,d@x.test\n3,Emil,5105,e@x.test")).await;
+    people.publish(Source::Manual, &table("1,Carl,5103,c@x.test\n2,Dora,5104,d@x.test\n3,Emil,5105,e@x.test")).await;
     assert_eq!(people.phones_of("anna"), NO_PHONE);
 }
 
@@ -432,7 +432,7 @@ async fn a_marriage_a_new_address_and_a_namesake_keep_their_ids() {
         ("1,Anna Lind,5101,lind@x.test\n3,Anna Berg,5103,berg@x.test", "5101"),
     ] {
         let people = imported(&table("1,Anna Berg,5101,berg@x.test\n2,Anna Roth,5102,roth@x.test")).await;
-        people.publish(Source::Entered, &table(next)).await;
+        people.publish(Source::Manual, &table(next)).await;
         assert_eq!(people.phones_of("anna"), [phone], "{next}");
     }
 }

@@ -5,7 +5,7 @@ use std::ops::Range;
 use super::*;
 
 const HEADER: &str = "sip,line,device,name,enabled\n";
-const SOURCES: [Source; 2] = [Source::File, Source::Entered];
+const SOURCES: [Source; 2] = [Source::File, Source::Manual];
 
 /// The people `kim0`, `kim1` and so on, at the phones from 5100 on.
 fn rows(name: &str, numbers: Range<u32>, domain: &str) -> String {

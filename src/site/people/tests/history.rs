@@ -137,7 +137,7 @@ fn misplace_ids(dice: &mut Dice, history: &mut History) {
 }
 
 fn draw_source(dice: &mut Dice) -> Source {
-    dice.pick(&[Source::Entered, Source::Entered, Source::Entered, Source::File, Source::ActiveDirectory])
+    dice.pick(&[Source::Manual, Source::Manual, Source::Manual, Source::File, Source::ActiveDirectory])
 }
 
 fn draw_layout(dice: &mut Dice, source: Source) -> Layout {
@@ -146,11 +146,11 @@ fn draw_layout(dice: &mut Dice, source: Source) -> Layout {
     Layout {
         source,
         names,
-        has_address: source != Source::Entered || dice.one_in(3),
+        has_address: source != Source::Manual || dice.one_in(3),
         has_mail,
         has_id: source == Source::ActiveDirectory || dice.one_in(5),
         marks_leavers: source != Source::ActiveDirectory && has_mail && !names.is_empty() && dice.one_in(3),
-        replaces: source != Source::Entered || dice.one_in(2),
+        replaces: source != Source::Manual || dice.one_in(2),
     }
 }
 
@@ -179,7 +179,7 @@ fn draw_step(dice: &mut Dice, history: &History) -> (Event, Company) {
             next.hire_successor(dice.pick(&before.present()));
             Event::ColumnAndSuccessor
         }
-        4 if before.layout.source == Source::Entered => {
+        4 if before.layout.source == Source::Manual => {
             let source = dice.pick(&[Source::File, Source::ActiveDirectory]);
             next.layout = draw_wider_layout(dice, before.layout, source);
             change_people(dice, before, &mut next);

@@ -14,23 +14,23 @@ async fn with_leaver(source: Source) -> People {
     people.add_account("anna", "5101").await;
     let phone = people.list.entries().next().unwrap().user.appearance.phone_hash();
     let mark = |record: &mut machine::AddressRecord| {
-        record.holder.disputed = serde_json::from_value(json!({ "left_phones": [phone] })).unwrap();
+        record.person.disputed = serde_json::from_value(json!({ "left_phones": [phone] })).unwrap();
         Ok::<_, !>(())
     };
-    assert!(people.register.edit(&[Address::of("anna@x.test")], mark).await.is_ok());
+    assert!(people.registry.edit(&[Address::of("anna@x.test")], mark).await.is_ok());
     people.publish(source, WITH_LEAVER).await;
     people
 }
 
 /// Whether Anna has her page, and whether she has Lync.
 fn access_of_anna(people: &People) -> (bool, bool) {
-    let has_lync = people.list.in_use().directory.appearance("sip:anna@x.test", None).is_ok();
+    let has_lync = people.list.in_use().user_index.appearance("sip:anna@x.test", None).is_ok();
     (!people.phones_of("anna").is_empty(), has_lync)
 }
 
 #[tokio::test]
 async fn a_leaver_stays_out_until_her_exception_is_licensed() {
-    for source in [Source::File, Source::ActiveDirectory, Source::Entered] {
+    for source in [Source::File, Source::ActiveDirectory, Source::Manual] {
         let mut people = with_leaver(source).await;
         let call = people.miss_call("5101");
         people.publish(source, WITH_LEAVER).await;
@@ -48,11 +48,11 @@ async fn a_leaver_stays_out_until_her_exception_is_licensed() {
 
 #[tokio::test]
 async fn an_import_lets_a_leaver_in_only_at_another_phone() {
-    let people = with_leaver(Source::Entered).await;
+    let people = with_leaver(Source::Manual).await;
     people.import_table(&WITH_LEAVER.replace("anna@", "berg@"), true, &answers("same", "all")).await;
     assert!(people.phones_of("anna").is_empty());
-    assert!(people.list.in_use().directory.appearance("sip:berg@x.test", None).is_err());
+    assert!(people.list.in_use().user_index.appearance("sip:berg@x.test", None).is_err());
     let moved = WITH_LEAVER.replace("anna@x.test,tel:5101,5101", "berg@x.test,tel:5103,5103");
-    people.publish(Source::Entered, &moved).await;
+    people.publish(Source::Manual, &moved).await;
     assert_eq!(people.phones_of("anna"), ["5103"]);
 }

@@ -37,7 +37,7 @@ async fn with_accounts(source: Source, table: &str) -> People {
 async fn corrected_names_keep_their_accounts() {
     let [garbled, correct] = [0, 1].map(|form| NAMES.map(|name| name[form]));
     let imports = ["remark", "mail", "sip", "employee_id"].into_iter().flat_map(|key| [(key, false), (key, true)]);
-    for (source, (key, replaces)) in imports.map(|how| (Source::Entered, how)).chain([(Source::File, ("sip", true))]) {
+    for (source, (key, replaces)) in imports.map(|how| (Source::Manual, how)).chain([(Source::File, ("sip", true))]) {
         let people = with_accounts(source, &table(&garbled, key)).await;
         if replaces {
             people.publish(source, &table(&correct, key)).await;
@@ -58,7 +58,7 @@ async fn corrected_names_keep_their_accounts() {
 async fn a_successor_in_the_corrected_list_gets_no_account() {
     let [garbled, mut correct] = [0, 1].map(|form| NAMES.map(|name| name[form]));
     correct[1] = ("Олег", "Волков");
-    for (source, key) in [(Source::Entered, "remark"), (Source::Entered, "sip"), (Source::File, "sip")] {
+    for (source, key) in [(Source::Manual, "remark"), (Source::Manual, "sip"), (Source::File, "sip")] {
         let people = with_accounts(source, &table(&garbled, key)).await;
         people.publish(source, &table(&correct, key)).await;
         assert_eq!(people.phones_of("account1"), [""; 0], "{source:?} {key}");

@@ -18,7 +18,7 @@ use lyncpin_proto::machine::call_journal::PhoneCall;
 use lyncpin_proto::machine::user_list::{ListedUser, Source};
 use lyncpin_users::FileRead;
 use lyncpin_users::files::{self, FileUsers, ImportRules};
-use lyncpin_users::identity::{Answers, PeopleRegister};
+use lyncpin_users::identity::{Answers, RegistryAccess};
 use lyncpin_users::routes::import::{Plan, Terms};
 
 use super::*;
@@ -50,10 +50,10 @@ impl People {
             migration: Migration::new(&records, false),
             names: Arc::new(Names::new(list.clone())),
             list,
-            file: Arc::new(DirectoryWatch::open(&Config::default(), &Default::default()).unwrap().0),
+            file: Arc::new(UsersFileWatch::open(&Config::default(), &Default::default()).unwrap().0),
             accounts: Arc::new(SiteAccounts::new(records.clone())),
             calls: CallFeed::new(records.clone(), clock, config),
-            register: Register(records),
+            registry: PersonRegistry(records),
             clock,
             serves_alone: false,
             accepts_passwords: true,
@@ -69,7 +69,7 @@ impl People {
 
     /// Forgets all that a node has only in memory, except its user list.
     pub(crate) fn restart(&mut self, registration: Option<&str>) {
-        self.migration = Migration::new(&self.register.0, false);
+        self.migration = Migration::new(&self.registry.0, false);
         self.registration = registration.map(str::to_owned);
         self.reviewed = tokio::sync::Mutex::default();
         self.last_review = parking_lot::Mutex::default();
@@ -120,7 +120,7 @@ impl People {
             let rows = Vec::from_iter(lyncpin_users::source_rows::read_from(&self.list, Source::File));
             let people = rows.iter().map(|row| (&row.user.person, row.employee_id.as_deref()));
             FileUsers {
-                directory: files::Directory::new(rows.iter().map(|row| row.user.appearance.clone())).unwrap().into(),
+                user_index: files::UserIndex::new(rows.iter().map(|row| row.user.appearance.clone())).unwrap().into(),
                 people: lyncpin_proto::machine::user_list::People::with_employee_ids(people).into(),
             }
         };
@@ -140,7 +140,7 @@ impl People {
     /// Replaces all rows of a source.
     pub(crate) async fn publish(&self, source: Source, table: &str) {
         match source {
-            Source::Entered => self.import_table(table, true, &Answers::default()).await,
+            Source::Manual => self.import_table(table, true, &Answers::default()).await,
             Source::File => self.read_file(table).await,
             Source::ActiveDirectory => self.read_domain(table).await,
         }
@@ -148,7 +148,7 @@ impl People {
 
     pub(crate) fn users_at(&self, phone: &str) -> Vec<Address> {
         let in_use = self.list.in_use();
-        in_use.directory.iter().filter(|entry| entry.device == phone).map(|entry| Address::of(entry.sip)).collect()
+        in_use.user_index.iter().filter(|entry| entry.device == phone).map(|entry| Address::of(entry.sip)).collect()
     }
 
     /// The only user of a phone.
@@ -166,7 +166,7 @@ impl People {
         PhoneCall {
             id: format!("{phone}-{started_ms}"),
             users: users.iter().map(Address::sip).collect(),
-            people: users.iter().filter_map(|user| self.register.address_record(user).present_person()).collect(),
+            people: users.iter().filter_map(|user| self.registry.address_record(user).present_person()).collect(),
             started_ms,
             ..PhoneCall::default()
         }
@@ -175,11 +175,11 @@ impl People {
     /// Returns whether the phone page of an account shows a call.
     pub(crate) fn page_of(&self, name: &str) -> impl Fn(&PhoneCall) -> bool + use<> {
         let is_open = !self.phones_of(name).is_empty();
-        let record = self.address_of_account(name).map(|address| self.register.address_record(&address));
+        let record = self.address_of_account(name).map(|address| self.registry.address_record(&address));
         move |call: &PhoneCall| {
-            let Some(machine::AddressRecord { address, holder, .. }) = &record else { return false };
-            let mut stays = holder.stays_with_calls(address);
-            is_open && stays.any(|stay| call.users.contains(&stay.address.sip()) && holder.has_made(call, &stay))
+            let Some(machine::AddressRecord { address, person, .. }) = &record else { return false };
+            let mut stays = person.stays_with_calls(address);
+            is_open && stays.any(|stay| call.users.contains(&stay.address.sip()) && person.has_made(call, &stay))
         }
     }
 
@@ -200,9 +200,9 @@ impl People {
 
     /// The phones that an account opens, sorted.
     pub(crate) fn phones_of(&self, name: &str) -> Vec<String> {
-        let address = self.address_of_account(name).filter(|one| !self.register.address_record(one).holder.is_closed());
+        let address = self.address_of_account(name).filter(|one| !self.registry.address_record(one).person.is_closed());
         let in_use = self.list.in_use();
-        let entries = address.iter().flat_map(|address| in_use.directory.appearances_of(address.as_str()));
+        let entries = address.iter().flat_map(|address| in_use.user_index.appearances_of(address.as_str()));
         let mut phones: Vec<String> = entries.map(|entry| entry.device.to_owned()).collect();
         phones.sort();
         phones

@@ -80,7 +80,7 @@ impl Site {
 
     async fn publish(&mut self, company: &Company) -> Result<(), Violation> {
         let (table, layout) = (company.table(), company.layout);
-        if layout.source != Source::Entered {
+        if layout.source != Source::Manual {
             self.people.publish(layout.source, &table).await;
             return Ok(());
         }
@@ -133,7 +133,7 @@ impl Site {
     /// If the export does not replace the list, the administrator removes the entries that it has left behind.
     async fn check_closed_pages(&self, company: &Company, is_whole_list: bool) -> Result<(), Violation> {
         for page in (0..self.pages.len()).filter(|page| !self.open.contains(page)) {
-            let is_disabled = company.layout.source == Source::Entered && company.is_disabled(self.pages[page].person);
+            let is_disabled = company.layout.source == Source::Manual && company.is_disabled(self.pages[page].person);
             if !is_whole_list && !is_disabled {
                 self.people.remove_entries(self.address_of(page).into_iter().collect(), Vec::new()).await.unwrap();
                 self.people.review().await.unwrap();
@@ -180,7 +180,7 @@ impl Site {
 /// Returns the report of the first violation.
 pub(super) async fn find_violation(history: &History) -> Option<String> {
     for reads_previews in [false, true] {
-        if reads_previews && history[0].1.layout.source != Source::Entered {
+        if reads_previews && history[0].1.layout.source != Source::Manual {
             break;
         }
         let people = People::in_memory().await;

@@ -8,7 +8,7 @@ use super::model::find_violation;
 
 /// `Name,Extension,E-Mail`, imported with the defaults.
 const IMPORT: Layout = Layout {
-    source: Source::Entered,
+    source: Source::Manual,
     names: "Name",
     has_address: false,
     has_mail: true,

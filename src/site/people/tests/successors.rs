@@ -47,7 +47,7 @@ async fn with_anna(source: Source, table: &str) -> People {
 
 #[tokio::test]
 async fn another_name_is_another_person_whatever_the_key() {
-    for source in [Source::File, Source::Entered] {
+    for source in [Source::File, Source::Manual] {
         for (row, phone) in [
             ("vera@x.test,tel:5101,5101,Vera Stein,vera@x.test,7", ""),
             ("anna@x.test,tel:5101,5101,Vera Stein,anna@x.test,7", ""),
@@ -68,7 +68,7 @@ async fn another_name_is_another_person_whatever_the_key() {
 
 #[tokio::test]
 async fn the_answer_same_person_keeps_the_account_of_an_entirely_new_name() {
-    let people = with_anna(Source::Entered, &format!("{HEADER}{ANNA}")).await;
+    let people = with_anna(Source::Manual, &format!("{HEADER}{ANNA}")).await;
     let next = format!("{HEADER}{}", ANNA.replace("Anna Berg", "Nan Roth"));
     people.import_table(&next, false, &answers("same", "all")).await;
     people.import_part(&next).await;
@@ -84,7 +84,7 @@ async fn a_successor_who_is_typed_over_an_entry_inherits_nothing() {
             ("Anna Roth", "5101", true),
             ("Anna Berg", "5109", true),
         ] {
-            let mut people = with_anna(Source::Entered, &table).await;
+            let mut people = with_anna(Source::Manual, &table).await;
             people.edit("5101", name, phone).await;
             let call = people.miss_call(phone);
             assert_eq!(people.listed(), [format!("{name} {phone}")]);
@@ -104,7 +104,7 @@ async fn a_successor_who_is_typed_over_an_entry_inherits_nothing() {
 #[tokio::test]
 async fn a_successor_at_one_of_two_phones_gets_only_that_one() {
     let people =
-        with_anna(Source::Entered, "Name,Extension,Mail\nAnna Berg,5101,a@x.test\nAnna Berg,5102,a@x.test\n").await;
+        with_anna(Source::Manual, "Name,Extension,Mail\nAnna Berg,5101,a@x.test\nAnna Berg,5102,a@x.test\n").await;
     people.edit("5102", "Vera Stein", "5102").await;
     assert_eq!(people.phones_of("anna"), ["5101"]);
 }
@@ -120,7 +120,7 @@ async fn an_import_states_all_people_of_its_phones() {
         ("Vera Stein,5104,v@x.test", "51015102", 4),
     ] {
         let first = "Name,Extension,Mail\nAnna Berg,5101,a@x.test\nAnna Berg,5102,a@x.test\nBert Ulm,5103,b@x.test\n";
-        let people = with_anna(Source::Entered, first).await;
+        let people = with_anna(Source::Manual, first).await;
         for _ in 0..2 {
             people.import_part(&format!("Name,Extension,Mail\n{rows}\n")).await;
             assert_eq!((people.phones_of("anna").concat().as_str(), people.listed().len()), (phones, count), "{rows}");
@@ -140,7 +140,7 @@ async fn a_bad_row_of_the_users_file_keeps_no_phone_that_a_newcomer_has() {
 #[tokio::test]
 async fn a_nightly_import_ends_only_the_sharing_that_an_import_has_stated() {
     let nightly = "Name,Extension\nAnna Berg,5101\n";
-    let people = with_anna(Source::Entered, nightly).await;
+    let people = with_anna(Source::Manual, nightly).await;
     people.enter("Udo Zahn", "5101").await;
     people.import_part(&format!("{nightly}Carl Kern,5101\n")).await;
     assert_eq!(people.listed(), ["Anna Berg 5101", "Carl Kern 5101"]);
@@ -152,7 +152,7 @@ async fn a_nightly_import_ends_only_the_sharing_that_an_import_has_stated() {
 #[tokio::test]
 async fn a_row_at_a_listed_phone_can_be_answered_and_a_corrected_spelling_ends_no_account() {
     for (name, answer, count) in [("Nan Roth", "same", 1), ("Vera Ott", "colleague", 2), ("Anna Bergk", "", 2)] {
-        let people = with_anna(Source::Entered, "Name,Extension\nAnna Berg,5101\n").await;
+        let people = with_anna(Source::Manual, "Name,Extension\nAnna Berg,5101\n").await;
         let next = format!("Name,Extension\n{name},5101\n");
         let id = people.preview(&next, false, &Answers::default()).conflicts[0].id();
         people.import_table(&next, false, &answers(answer, &id)).await;
@@ -163,7 +163,7 @@ async fn a_row_at_a_listed_phone_can_be_answered_and_a_corrected_spelling_ends_n
 
 #[tokio::test]
 async fn the_same_extension_at_another_phone_system_is_another_phone() {
-    let people = with_anna(Source::Entered, "Name,Extension\nAnna Berg,5101\n").await;
+    let people = with_anna(Source::Manual, "Name,Extension\nAnna Berg,5101\n").await;
     people.import_part("Name,Extension,system\nBert Ulm,5101,plant\n").await;
     people.import_part("Name,Extension\nBert Ulm,5101\n").await;
     assert_eq!(people.listed(), ["Anna Berg 5101", "Bert Ulm 5101"]);
@@ -175,7 +175,7 @@ async fn a_row_without_a_status_gives_no_access_back() {
         format!("Name,Extension,Mail,{heading}\nAnna Berg,5101,a@x.test,{status}\nBert Ulm,5102,b@x.test,Active\n")
     };
     for replace in [false, true] {
-        let people = with_anna(Source::Entered, &table("Status", "Active")).await;
+        let people = with_anna(Source::Manual, &table("Status", "Active")).await;
         for (table, phone) in [
             (table("Status", "Left 31.12."), ""),
             (table("HR State", "Terminated"), ""),
@@ -200,7 +200,7 @@ async fn a_row_without_a_status_gives_no_access_back() {
 
 #[tokio::test]
 async fn a_cell_without_a_name_changes_no_person() {
-    for source in [Source::File, Source::Entered] {
+    for source in [Source::File, Source::Manual] {
         let people = with_anna(source, &format!("{HEADER}{ANNA}")).await;
         for (name, phone) in
             [("#N/A", "5101"), ("Anna Berg", "5101"), ("#REF!", "5101"), ("-", "5101"), ("Vera Stein", "")]
@@ -219,7 +219,7 @@ async fn a_cell_without_a_name_changes_no_person() {
 async fn a_block_outlasts_a_missing_row() {
     let (bert, both) = ("Name,Extension\nBert Ulm,5102\n", "Name,Extension\nAnna Berg,5101\nBert Ulm,5102\n");
     let stating = |word: &str| format!("Name,Extension,licensed\nAnna Berg,5101,{word}\nBert Ulm,5102,true\n");
-    let people = with_anna(Source::Entered, both).await;
+    let people = with_anna(Source::Manual, both).await;
     for (table, blocked) in [
         (stating("false").as_str(), "5101"),
         (bert, ""),
@@ -240,7 +240,7 @@ async fn a_block_outlasts_a_missing_row() {
 
 #[tokio::test]
 async fn the_successor_of_a_leaver_needs_no_status() {
-    let people = with_anna(Source::Entered, &format!("{HEADER}{ANNA}")).await;
+    let people = with_anna(Source::Manual, &format!("{HEADER}{ANNA}")).await;
     people.import_part("Name,Extension,Mail,Status\nAnna Berg,5101,anna@x.test,Left\n").await;
     people.import_part(&format!("{HEADER}{}", ANNA.replace("Anna Berg", "Vera Stein"))).await;
     assert_eq!((people.listed(), people.phones_of("anna").len()), (vec!["Vera Stein 5101".into()], 0));
@@ -248,7 +248,7 @@ async fn the_successor_of_a_leaver_needs_no_status() {
 
 #[tokio::test]
 async fn an_emptied_cell_deletes_a_department_and_a_missing_column_does_not() {
-    let people = with_anna(Source::Entered, "Name,Extension,Department\nAnna,5101,Sales\n").await;
+    let people = with_anna(Source::Manual, "Name,Extension,Department\nAnna,5101,Sales\n").await;
     for (table, department) in
         [("Name,Extension\nAnna,5101\n", "Sales"), ("Name,Extension,Department\nAnna,5101,\n", "")]
     {

@@ -1,9 +1,9 @@
-//! A record of the register that this version cannot decode.
+//! A record of the registry that this version cannot decode.
 
 use lyncpin_node::store::RecordBody;
 use lyncpin_node::store::site::Edit;
 use lyncpin_proto::machine::access::PersonStatus;
-use lyncpin_proto::machine::personal_phone::PersonalPhone;
+use lyncpin_proto::machine::personal_phone::UserProfile;
 use serde::{Deserialize, Serialize};
 
 use super::*;
@@ -22,13 +22,13 @@ fn domain(anna: &str, bert: &str) -> String {
     format!("sip,line,device,name,title\n{anna}@x.test,tel:5101,5101,Anna,1\n{bert}@x.test,tel:5102,5102,Bert,2\n")
 }
 
-async fn make_unreadable(register: &Register, address: &Address) {
+async fn make_unreadable(registry: &PersonRegistry, address: &Address) {
     let set_unknown_state = |stored: Option<&RawRecord>| {
         let mut record = stored.unwrap().clone();
         record.0["holder"]["state"] = "of_a_newer_version".into();
         Ok::<_, !>(Edit::Put(record))
     };
-    register.0.edit(&register::key(address), set_unknown_state).await.unwrap();
+    registry.0.edit(&register::key(address), set_unknown_state).await.unwrap();
 }
 
 #[tokio::test]
@@ -40,27 +40,27 @@ async fn an_unreadable_record_stops_no_other_person() {
         people.add_account("anna", "5101").await;
         people.add_account("bert", "5102").await;
         people.read_domain(&with_sharer("berg", "bert")).await;
-        make_unreadable(&people.register, &Address::of(user)).await;
+        make_unreadable(&people.registry, &Address::of(user)).await;
 
         people.read_domain(&with_sharer("roth", "kurz")).await;
         assert_eq!(people.phones_of("bert"), ["5102"], "{user}");
-        let cora = people.register.status(&people.list.in_use().directory, &Address::of("cora@x.test"));
+        let cora = people.registry.status(&people.list.in_use().user_index, &Address::of("cora@x.test"));
         assert_eq!(cora, PersonStatus::Active, "{user}");
     }
 }
 
 #[tokio::test]
 async fn an_unreadable_record_hides_only_the_account_that_it_binds() {
-    let register = People::in_memory().await.register;
+    let registry = People::in_memory().await.registry;
     let address = Address::of("anna@x.test");
     let bind = |record: &mut AddressRecord| {
-        record.holder.subject = Some("anna's".to_owned());
+        record.person.subject = Some("anna's".to_owned());
         Ok::<_, !>(())
     };
-    register.edit(std::slice::from_ref(&address), bind).await.unwrap();
-    let hidden = || ["anna's", "bert's"].map(|subject| register.may_hide(&register::key(&address), subject));
+    registry.edit(std::slice::from_ref(&address), bind).await.unwrap();
+    let hidden = || ["anna's", "bert's"].map(|subject| registry.may_hide(&register::key(&address), subject));
     assert_eq!(hidden(), [false, false]);
-    make_unreadable(&register, &address).await;
+    make_unreadable(&registry, &address).await;
     assert_eq!(hidden(), [true, false]);
 }
 
@@ -68,32 +68,32 @@ async fn an_unreadable_record_hides_only_the_account_that_it_binds() {
 async fn an_unreadable_record_closes_its_address_and_deletes_nothing() {
     for (user, phones) in [("anna@x.test", &["5101"][..]), ("berg@x.test", &[])] {
         let mut people = People::in_memory().await;
-        let register = people.register.clone();
+        let registry = people.registry.clone();
         people.read_domain(&domain("anna", "bert")).await;
         people.add_account("anna", "5101").await;
         people.add_account("bert", "5102").await;
         let call = people.miss_call("5101");
         people.read_domain(&domain("berg", "bert")).await;
         let addresses = [people.user_at("5101"), people.user_at("5102")];
-        let anna = register.person_at(&addresses[0]);
-        let add_favourite = |address: &Address, phone: &mut PersonalPhone| {
-            phone.add_favourite("sip:berg@x.test");
-            phone.name_people(address, |address| Some(register.person_at(address)));
+        let anna = registry.person_at(&addresses[0]);
+        let add_favourite = |address: &Address, profile: &mut UserProfile| {
+            profile.add_favourite("sip:berg@x.test");
+            profile.name_people(address, |address| Some(registry.person_at(address)));
         };
         people.change_records(&addresses, add_favourite).await.unwrap();
-        let pages = || Vec::from_iter(phone_records(&register).map(|(_, phone)| phone));
+        let pages = || Vec::from_iter(phone_records(&registry).map(|(_, profile)| profile));
         let pages_before = pages();
 
         let address = Address::of(user);
-        make_unreadable(&register, &address).await;
+        make_unreadable(&registry, &address).await;
         people.read_domain(&domain("berg", "kurz")).await;
 
-        let holder = register.address_record(&address).holder;
-        assert!(holder.is_closed(), "{user}");
-        assert!(!holder.stays(&address).any(|stay| holder.has_made(&call, &stay)), "{user}");
+        let person = registry.address_record(&address).person;
+        assert!(person.is_closed(), "{user}");
+        assert!(!person.stays(&address).any(|stay| person.has_made(&call, &stay)), "{user}");
         assert_eq!(people.phones_of("anna"), phones, "{user}");
 
-        assert!(register.is_unreadable(&address) && !register.is_forgotten(&anna), "{user}");
+        assert!(registry.is_unreadable(&address) && !registry.is_forgotten(&anna), "{user}");
         assert_eq!(people.address_of_account("anna").as_ref(), Some(&addresses[0]), "{user}");
         assert_eq!(pages(), pages_before, "{user}");
         assert_eq!(people.address_of_account("bert"), Some(Address::of("kurz@x.test")), "{user}");

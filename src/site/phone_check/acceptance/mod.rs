@@ -128,7 +128,7 @@ impl Acceptance {
 
     /// A session controls the phone that its user has chosen, so no other entry counts.
     fn entry_of(&self, name: &str) -> Result<Appearance, Unfit> {
-        let users = self.node.rules.load().directory.clone();
+        let users = self.node.session_config.load().user_index.clone();
         let by_device = self.node.links.systems().flat_map(|system| users.entries_of_device(name, system.as_deref()));
         let mut only = None;
         for entry in by_device.chain(users.appearances_of(name)).map(Appearance::from) {

@@ -17,7 +17,7 @@ impl Trial<'_> {
             return Ok(());
         }
         // The client cannot ask, because its session answers from the events.
-        let snapshot = Service::SnapshotDevice { device: self.test.node.rules.load().device_id(&phone.entry) };
+        let snapshot = Service::SnapshotDevice { device: self.test.node.session_config.load().device_id(&phone.entry) };
         let Some(answer) = query_about(&self.test.node, &self.test.threads, &phone.entry, snapshot).await else {
             return Err(Trouble::new("the phone system does not answer SnapshotDevice", "check its load"));
         };

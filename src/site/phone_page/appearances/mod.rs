@@ -29,7 +29,7 @@ const PROBED_MAX: usize = 16;
 
 impl PhonePage {
     pub(super) async fn appearances(&self, user: &str) -> Vec<AppearanceView> {
-        let user_list = self.node.rules.load().directory.clone();
+        let user_list = self.node.session_config.load().user_index.clone();
         let licensed = user_list.appearances_of(user).filter(|entry| entry.licensed).map(Appearance::from);
         let licensed: Vec<Appearance> = licensed.take(PROBED_MAX).collect();
         let present = self.own_phone(user).ok();
@@ -49,7 +49,7 @@ impl PhonePage {
         for (entry, listing) in licensed.iter().zip(&listings) {
             let present = present.as_ref().filter(|present| Choice::of(present).is(entry.borrowed()));
             if listing.0.is_empty() {
-                let device = self.node.rules.load().device_id(entry);
+                let device = self.node.session_config.load().device_id(entry);
                 let is_registered = registered.get(&(entry.system.clone(), device)).copied();
                 views.push(AppearanceView { choice: Choice::of(entry), is_chosen: present.is_some(), is_registered });
             }
@@ -66,7 +66,7 @@ impl PhonePage {
     }
 
     pub(super) async fn choose_phone(&self, user: String, choice: Choice) -> Result<Done, PhoneError> {
-        let user_list = self.node.rules.load().directory.clone();
+        let user_list = self.node.session_config.load().user_index.clone();
         let Some(appearance) = user_list.entry_of(&user, &choice) else {
             return Err(PhoneErrorCode::NotYourPhone.refused());
         };
@@ -135,7 +135,7 @@ impl PhonePage {
     async fn registered(&self, phones: Vec<Appearance>) -> BTreeMap<(Option<String>, String), bool> {
         let mut of_systems: BTreeMap<&Option<String>, Vec<String>> = BTreeMap::new();
         for phone in &phones {
-            of_systems.entry(&phone.system).or_default().push(self.node.rules.load().device_id(phone));
+            of_systems.entry(&phone.system).or_default().push(self.node.session_config.load().device_id(phone));
         }
         let mut found = BTreeMap::new();
         for (system, devices) in of_systems {
@@ -154,11 +154,11 @@ impl PhonePage {
 
     /// The phones with the number of this entry. `None`: the phone system does not answer now.
     async fn listing(&self, entry: &Appearance) -> Option<Listing> {
-        let rules = self.node.rules.load_full();
-        if !rules.partitioned_systems.contains(&entry.system) {
+        let config = self.node.session_config.load_full();
+        if !config.partitioned_systems.contains(&entry.system) {
             return Some(Listing::default());
         }
-        let device = rules.device_id(&entry.at_phone("*"));
+        let device = config.device_id(&entry.at_phone("*"));
         Some(match query_about(&self.node, &self.threads, entry, Service::SnapshotDevice { device }).await? {
             Outcome::SnapshotDevice { calls, .. } => Listing::read(calls),
             _ => Listing::default(),
@@ -170,7 +170,7 @@ impl PhonePage {
         if !self.systems.get(&phone.system)?.has_features_by_phone() {
             return None;
         }
-        let line = Some(self.node.rules.load().device_id(phone));
+        let line = Some(self.node.session_config.load().device_id(phone));
         match query_about(&self.node, &self.threads, phone, Service::GetCstaFeatures { line }).await? {
             Outcome::GetCstaFeatures { features } => Some(features),
             _ => None,

@@ -35,20 +35,20 @@ impl PhonePage {
         all: &BTreeMap<PersonId, ByAccount>,
         review: &Review,
     ) -> Result<(), PhoneError> {
-        let from = self.people.register.person_at(&Address::of(user));
+        let from = self.people.registry.person_at(&Address::of(user));
         let Some(by_account) = all.get(&from) else { return Ok(()) };
         for (account, call_backs) in by_account {
-            if self.record(user).domain_holder() == Some(account.as_str()) {
+            if self.record(user).domain_owner() == Some(account.as_str()) {
                 continue;
             }
             let Some(person) = review.person(account) else { continue };
             let Some(present) = self.user_of(person) else { continue };
-            let to = self.people.register.person_at(&Address::of(&present));
+            let to = self.people.registry.person_at(&Address::of(&present));
             if to == from || self.is_in_doubt(&present) {
                 continue;
             }
             // The former holder of the new address must lose it first.
-            self.change_record(&present, |phone| phone.hold_for_domain(account)).await?;
+            self.change_record(&present, |phone| phone.assign_to_domain(account)).await?;
             self.change_call_backs(call_backs, &|one| one.move_account(account, &to)).await?;
         }
         Ok(())

@@ -104,7 +104,7 @@ impl PhonePage {
             ..PhoneCall::default()
         };
         let message = Message {
-            sender: Some(self.people.register.person_at(&Address::of(user))),
+            sender: Some(self.people.registry.person_at(&Address::of(user))),
             sender_name: self.name_or_line(user),
             sender_mail: self.mail_addresses(&[user.to_owned()]).pop().unwrap_or_default(),
             text,
@@ -116,8 +116,8 @@ impl PhonePage {
         let mut call_back = new_call_back(&self.node.call_feed, missed);
         call_back.message = Some(Box::new(message));
         for colleague in &colleagues {
-            let person = self.people.register.person_at(&Address::of(colleague));
-            if let Some(account) = self.record(colleague).domain_holder() {
+            let person = self.people.registry.person_at(&Address::of(colleague));
+            if let Some(account) = self.record(colleague).domain_owner() {
                 call_back.accounts.insert(account.to_owned(), person.clone());
             }
             call_back.owed_by.push(Owner::Person(person));
@@ -171,7 +171,7 @@ impl PhonePage {
     fn users_at(&self, user: &str, number: &str) -> Option<Vec<String>> {
         let line = self.shown_number(user, number, Source::Person)?;
         let own_system = self.own_phone(user).ok()?.system;
-        let users = self.node.rules.load().directory.clone();
+        let users = self.node.session_config.load().user_index.clone();
         // Another phone system may have the same extension.
         for system in std::iter::once(&own_system).chain(self.systems.keys()) {
             if let Some(device) = users.device_of_number(&line, system.as_deref()) {
@@ -236,7 +236,7 @@ impl PhonePage {
     /// The SIP addresses of a message's recipients.
     fn users_owing(&self, call_back: &CallBack) -> Vec<String> {
         let address_of = |owner: &Owner| match owner {
-            Owner::Person(person) => Some(self.people.register.address_of(person)?.sip()),
+            Owner::Person(person) => Some(self.people.registry.address_of(person)?.sip()),
             Owner::Queue { .. } | Owner::FrontDesk => None,
         };
         call_back.owed_by.iter().filter_map(address_of).collect()

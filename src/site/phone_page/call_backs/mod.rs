@@ -27,7 +27,7 @@ pub(super) use self::settle::Conversations;
 use super::PhonePage;
 use crate::accounts::phone_problem::PhoneError;
 use crate::people::disputed_calls::DisputedCalls;
-use crate::people::register::{self, Register};
+use crate::people::register::{self, PersonRegistry};
 
 /// As often as a link reads its queues.
 const MEMBERS_EVERY: Duration = Duration::from_secs(1);
@@ -89,9 +89,9 @@ impl Teams {
 }
 
 /// The call-backs that name a person who has been removed.
-fn naming_removed_people(register: &Register, mut call_backs: Vec<Arc<CallBack>>) -> Vec<Arc<CallBack>> {
+fn naming_removed_people(registry: &PersonRegistry, mut call_backs: Vec<Arc<CallBack>>) -> Vec<Arc<CallBack>> {
     let mut removed: BTreeSet<PersonId> = call_backs.iter().flat_map(|one| people_in(one)).cloned().collect();
-    removed.retain(|person| register.is_forgotten(person));
+    removed.retain(|person| registry.is_forgotten(person));
     call_backs.retain(|one| people_in(one).into_iter().any(|person| removed.contains(person)));
     call_backs
 }
@@ -109,8 +109,8 @@ fn people_in(call_back: &CallBack) -> Vec<&PersonId> {
 
 impl PhonePage {
     pub(super) fn teams_of(&self, user: &str) -> Teams {
-        let holder = self.people.register.address_record(&Address::of(user)).holder;
-        let mut owners: Vec<Owner> = holder.aliases.into_iter().chain([holder.id]).map(Owner::Person).collect();
+        let person = self.people.registry.address_record(&Address::of(user)).person;
+        let mut owners: Vec<Owner> = person.aliases.into_iter().chain([person.id]).map(Owner::Person).collect();
         owners.extend(self.queue_members.lock().get(&key(user)).cloned().unwrap_or_default());
         if self.is_front_desk(user) {
             owners.push(Owner::FrontDesk);
@@ -118,10 +118,10 @@ impl PhonePage {
         }
         let record = self.record(user);
         let marks = &record.marks;
-        let own_since_ms = if marks.is_of_former_holder { u64::MAX } else { marks.holder_since_ms.unwrap_or(0) };
-        let account = record.domain_holder().map(str::to_owned);
+        let own_since_ms = if marks.is_of_former_owner { u64::MAX } else { marks.owner_since_ms.unwrap_or(0) };
+        let account = record.domain_owner().map(str::to_owned);
         let unattended = self.call_backs.lock().unattended();
-        Teams { owners, own_since_ms, account, disputed: holder.disputed, unattended }
+        Teams { owners, own_since_ms, account, disputed: person.disputed, unattended }
     }
 
     /// The open call-backs and messages of these teams, and those that were closed after the list was cleared.
@@ -183,7 +183,7 @@ impl PhonePage {
         loop {
             // One search covers all earlier changes, so each round follows only the later ones.
             let mut changes = self.node.records.follow(register::PREFIX);
-            let (people, all) = (self.people.register.clone(), self.call_backs.lock().all());
+            let (people, all) = (self.people.registry.clone(), self.call_backs.lock().all());
             let found = run_blocking(move || naming_removed_people(&people, all)).await;
             let is_done = self.remove_people_from(&found).await.is_ok();
             sleep(REMOVALS_GAP).await;
@@ -197,7 +197,7 @@ impl PhonePage {
     async fn remove_people_from(&self, call_backs: &[Arc<CallBack>]) -> Result<(), PhoneError> {
         let passed = Mutex::new(BTreeSet::new());
         let remove = |one: &mut CallBack| {
-            one.remove_people(|person| self.people.register.is_forgotten(person));
+            one.remove_people(|person| self.people.registry.is_forgotten(person));
             if one.pass_on() && one.owed_by == [Owner::FrontDesk] {
                 passed.lock().insert(one.call.key.clone());
             }
@@ -218,7 +218,7 @@ impl PhonePage {
 
     fn keys_of_people(&self, owner: &Owner) -> Vec<String> {
         match owner {
-            Owner::Person(person) => match self.people.register.address_of(person) {
+            Owner::Person(person) => match self.people.registry.address_of(person) {
                 Some(address) => vec![key(address.as_str())],
                 None => Vec::new(),
             },

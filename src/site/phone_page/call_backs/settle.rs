@@ -188,7 +188,7 @@ impl PhonePage {
     fn call_backs_of_contact(&self, number: &str) -> Vec<Arc<CallBack>> {
         let book = self.users.phone_book_at_hand();
         let contact = book.contact_of(number);
-        let spellings = self.node.rules.load().dial_plan.uncertain_spellings(number);
+        let spellings = self.node.session_config.load().dial_plan.uncertain_spellings(number);
         let index = self.call_backs.lock();
         let mut found = index.of_caller(number);
         for spelling in &spellings {
@@ -273,7 +273,7 @@ impl PhonePage {
     }
 
     fn closing_by(&self, user: &str, at_ms: u64) -> Closing {
-        let person = Some(self.people.register.person_at(&Address::of(user)));
+        let person = Some(self.people.registry.person_at(&Address::of(user)));
         Closing { name: self.name_or_line(user), person, at_ms }
     }
 

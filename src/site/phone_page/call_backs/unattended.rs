@@ -55,7 +55,7 @@ impl PhonePage {
         if accounts.users.contains(&key(user)) || self.has_way_in(&accounts.book, user, &record, 0) {
             return PageAccess::Open;
         }
-        let has_had_page = record.domain_holder().is_some()
+        let has_had_page = record.domain_owner().is_some()
             || record.provided.is_some()
             || record.accounts_used_since(0).next().is_some();
         if has_had_page { PageAccess::Closed } else { PageAccess::Unused }
@@ -89,7 +89,7 @@ impl PhonePage {
 
         let accounts = LocalAccounts::new(book);
         let teams_with_access = |person: &PersonId| {
-            let user = self.people.register.address_of(person)?.sip();
+            let user = self.people.registry.address_of(person)?.sip();
             (self.page_access(&accounts, &user) != PageAccess::Closed).then(|| self.teams_of(&user))
         };
         let mut known: BTreeMap<PersonId, Option<Teams>> = BTreeMap::new();

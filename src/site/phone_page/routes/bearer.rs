@@ -44,7 +44,7 @@ impl Bearer {
             phone.sign_in(&id, now_ms()).is_some() || phone.tokens.find(&id).is_some()
         };
         let present =
-            page.people.register.places(&Address::of(user)).skip(1).map(|address| address.sip()).find(has_token);
+            page.people.registry.places(&Address::of(user)).skip(1).map(|address| address.sip()).find(has_token);
         match (present, self) {
             (Some(user), Self::SignIn(_)) => Self::SignIn(Arc::new(Owner { user, sign_in: id })),
             (Some(user), Self::Personal { .. }) => Self::Personal { user, id },

@@ -83,7 +83,7 @@ pub(crate) fn command_error_response(error: PhoneCommandError, has_deadline: boo
 
 #[cfg(test)]
 mod tests {
-    use lyncpin_proto::id::Moment;
+    use lyncpin_proto::id::Timestamp;
 
     use super::*;
     use crate::phone_page::phone_order::NodeTime;
@@ -97,7 +97,7 @@ mod tests {
 
     #[test]
     fn a_time_is_read_as_it_was_written() {
-        let time = NodeTime { clock: 0xa1, at: Moment(u64::MAX) };
+        let time = NodeTime { clock: 0xa1, at: Timestamp(u64::MAX) };
         assert_eq!(read(DEADLINE_HEADER, &time.to_string()).unwrap().deadline, Some(time));
     }
 

@@ -14,7 +14,7 @@ use lyncpin_admin::routes::table::RouteTable;
 use lyncpin_admin::view::Done;
 use lyncpin_admin::view::role::Role;
 use lyncpin_node::logging::AUDIT;
-use lyncpin_proto::machine::personal_phone::{PersonalPhone, PhoneAccount};
+use lyncpin_proto::machine::personal_phone::{UserProfile, PhoneAccount};
 use tracing::info;
 use utoipa_axum::routes;
 
@@ -63,7 +63,7 @@ async fn store(state: &PhoneState, owner: &Owner, checked: Account, hash: String
     let announce = {
         let id = owner.sign_in.clone();
         let next = next.clone();
-        move |phone: &mut PersonalPhone| phone.change_sign_in(&id, |stored| stored.next_account = Some(next.clone()))
+        move |profile: &mut UserProfile| profile.change_sign_in(&id, |stored| stored.next_account = Some(next.clone()))
     };
     state.change(&owner.user, announce).await?;
 
@@ -73,8 +73,8 @@ async fn store(state: &PhoneState, owner: &Owner, checked: Account, hash: String
     state.page()?.accounts.change(change).await?;
 
     let id = owner.sign_in.clone();
-    let finish = move |phone: &mut PersonalPhone| {
-        phone.change_sign_in(&id, |stored| {
+    let finish = move |profile: &mut UserProfile| {
+        profile.change_sign_in(&id, |stored| {
             stored.account = next.clone();
             stored.next_account = None;
         });

@@ -15,7 +15,7 @@ use lyncpin_admin::{Done, Role};
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::logging::AUDIT;
 use lyncpin_proto::machine::person_id::Address;
-use lyncpin_proto::machine::personal_phone::{PersonalPhone, PhoneAccount, SIGN_IN_MAX_MS};
+use lyncpin_proto::machine::personal_phone::{UserProfile, PhoneAccount, SIGN_IN_MAX_MS};
 use lyncpin_users::active_directory::NameKind;
 use serde::{Deserialize, Serialize};
 use tracing::info;
@@ -74,7 +74,7 @@ impl RenewalView {
 
 /// A mail address is no hint, because the provider may know the account by another name.
 fn login_hint(page: &PhonePage, sign_on: &SignOn, owner: &Owner) -> Option<String> {
-    let binding = page.people.register.address_record(&Address::of(&owner.user)).holder.binding?;
+    let binding = page.people.registry.address_record(&Address::of(&owner.user)).person.binding?;
     let is_log_on_name = matches!(name_kind(sign_on.settings()), NameKind::LogOn) && !binding.name.is_empty();
     (is_log_on_name && binding.registration == sign_on.registration).then_some(binding.name)
 }
@@ -143,14 +143,14 @@ async fn renew_through_provider(page: &PhonePage, owner: &Owner, returned: SignO
     if Address::of(&person.user) != Address::of(&owner.user) {
         return Err(PhoneErrorCode::OtherAccount.refused());
     }
-    let change = |phone: &mut PersonalPhone| {
-        phone.confirm_provided(person.provided.clone());
-        phone.change_sign_in(&owner.sign_in, |sign_in| {
+    let change = |profile: &mut UserProfile| {
+        profile.confirm_provided(person.provided.clone());
+        profile.change_sign_in(&owner.sign_in, |sign_in| {
             sign_in.account = PhoneAccount::Provider;
             sign_in.began_ms = person.provided.confirmed_ms;
             sign_in.password_set_ms = person.password_set_ms;
         });
-        phone.release_all_local();
+        profile.release_all_local();
     };
     page.change_record(&owner.user, change).await?;
     end_local_passwords(&page.people, &owner.user).await;

@@ -31,7 +31,7 @@ use lyncpin_proto::machine::access::{AccountStatus, Action, Credential, Denial, 
 use lyncpin_proto::machine::attempts::Repeats;
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::personal_phone::provided::Provided;
-use lyncpin_proto::machine::personal_phone::{PersonalPhone, PhoneAccount, PhoneSignIn};
+use lyncpin_proto::machine::personal_phone::{UserProfile, PhoneAccount, PhoneSignIn};
 use lyncpin_users::active_directory::{LogOn, NotSignedIn, Person, Refusal};
 use tracing::{info, warn};
 use utoipa_axum::routes;
@@ -200,8 +200,8 @@ impl PhoneState {
         let mut person = None;
         let is_local = matches!(account, PhoneAccount::Local { .. });
         if let PhoneAccount::Local { name, .. } = &account {
-            let holder = page.people.register.address_record(&Address::of(&user)).holder;
-            let names_other = book.person_of(name).is_some_and(|named| !holder.has_id(named));
+            let registered = page.people.registry.address_record(&Address::of(&user)).person;
+            let names_other = book.person_of(name).is_some_and(|named| !registered.has_id(named));
             if status == PersonStatus::Active
                 && (names_other || !is_with_its_person(&page.users, &user, &page.record(&user), name))
             {
@@ -222,11 +222,11 @@ impl PhoneState {
         let mut sign_in = PhoneSignIn::new(id, account, now_ms());
         sign_in.password_set_ms = password_set_ms;
         let address = user.clone();
-        let change = move |phone: &mut PersonalPhone| {
+        let change = move |profile: &mut UserProfile| {
             if let Some(provided) = &provided {
-                phone.confirm_provided(provided.clone());
+                profile.confirm_provided(provided.clone());
             }
-            begin(phone, &book, &address, sign_in.clone(), person.as_deref());
+            begin(profile, &book, &address, sign_in.clone(), person.as_deref());
         };
         self.change(&user, change).await?;
 

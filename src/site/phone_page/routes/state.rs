@@ -7,7 +7,7 @@ use lyncpin_admin::backend::Backend;
 use lyncpin_admin::backend_slot::BackendSlot;
 use lyncpin_admin::http::rate_limit::RateLimit;
 use lyncpin_admin::http::scan_queue::ScanQueue;
-use lyncpin_proto::machine::personal_phone::PersonalPhone;
+use lyncpin_proto::machine::personal_phone::UserProfile;
 use tokio::sync::watch;
 
 use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode};
@@ -54,7 +54,7 @@ impl PhoneState {
     pub(super) async fn change(
         &self,
         user: &str,
-        change: impl Fn(&mut PersonalPhone) + Sync,
+        change: impl Fn(&mut UserProfile) + Sync,
     ) -> Result<(), PhoneError> {
         self.page()?.change_record(user, change).await.map_err(|error| PhoneErrorCode::NotStored.because(error.reason))
     }

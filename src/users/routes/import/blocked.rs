@@ -40,7 +40,7 @@ pub(super) fn blocked_after(list: &PresentList, removed: &BTreeSet<u64>) -> Opti
     let former = list.marks_under(BLOCKED);
     let mut next = without_listed(list, former.clone());
     if !removed.is_empty() {
-        let entries = || source_rows::entered(list).filter(|entry| removed.contains(&key(&entry.user)));
+        let entries = || source_rows::manual_rows(list).filter(|entry| removed.contains(&key(&entry.user)));
         next.update(
             entries().filter(|entry| !entry.user.appearance.licensed).map(|entry| entry.description()),
             entries().filter(|entry| entry.user.appearance.licensed).map(|entry| entry.description()),
@@ -50,6 +50,6 @@ pub(super) fn blocked_after(list: &PresentList, removed: &BTreeSet<u64>) -> Opti
 }
 
 fn without_listed(list: &UserList, mut blocked: Leavers) -> Leavers {
-    blocked.update(std::iter::empty(), source_rows::entered(list).map(|entry| entry.description()));
+    blocked.update(std::iter::empty(), source_rows::manual_rows(list).map(|entry| entry.description()));
     blocked
 }

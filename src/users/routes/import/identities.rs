@@ -1,4 +1,4 @@
-//! Passes the rows of an import through [`compare`], and turns its results into changes of the entered users.
+//! Passes the rows of an import through [`compare`], and turns its results into changes of the manual users.
 
 use std::borrow::Cow;
 use std::cell::LazyCell;
@@ -13,19 +13,19 @@ use lyncpin_proto::text::plural::counted;
 use super::plan::{PresentList, key};
 use crate::files::{ImportedRow, is_generated, unused_address};
 use crate::identity::{
-    Answer, Comparison, Description, Extent, Key, MatchResult, Person, IdentityConflict, Resemblances, Rows, Stake, WithoutRow,
+    Answer, Comparison, Description, Extent, Key, MatchResult, Person, IdentityConflict, Resemblances, Rows, InheritedData, WithoutRow,
     compare, remove_misplaced_ids,
 };
 use crate::source_rows::SourceRow;
 
-/// The changes of an import that concern who the entered people are. Each person has the address before the import.
+/// The changes of an import that concern who the manual users are. Each person has the address before the import.
 #[derive(Debug, Default)]
 pub struct Identities {
-    /// The new SIP addresses of entered people. `None`: the entries are removed.
+    /// The new SIP addresses of manual users. `None`: the entries are removed.
     pub moves: BTreeMap<Address, Option<String>>,
-    /// The results that the register cannot read from the list. `Same` has the person's address after the import.
+    /// The results that the registry cannot read from the list. `Same` has the person's address after the import.
     pub decisions: BTreeMap<Address, Answer>,
-    /// For each removed person, the addresses of other rows with the same key. The register would take them for a
+    /// For each removed person, the addresses of other rows with the same key. The registry would take them for a
     /// return, because it lacks the people who have nothing to lose.
     pub namesakes: BTreeMap<Address, Vec<Address>>,
     /// The ids of the entries whose phones the rows give to other people. They are removed.
@@ -39,7 +39,7 @@ pub struct Identities {
 }
 
 impl Identities {
-    /// The SIP address of an entered user after the import. `None`: the entry is removed.
+    /// The SIP address of a manual user after the import. `None`: the entry is removed.
     pub(super) fn next_address<'e>(&'e self, entry: &'e ListedUser) -> Option<&'e str> {
         let sip = entry.appearance.sip.as_str();
         self.moves.get(&Address::of(sip)).map_or(Some(sip), Option::as_deref)
@@ -59,7 +59,7 @@ impl Identities {
         }
     }
 
-    /// Notes that the rows at the SIP address `next` are those of an entered person, or of the person's replacement.
+    /// Notes that the rows at the SIP address `next` are those of a manual user, or of the person's replacement.
     fn note_with_rows(&mut self, person: &Person, next: String, is_replaced: bool) {
         if is_replaced {
             self.replaced.extend(user_hash(&next));
@@ -182,11 +182,11 @@ impl Sides {
         let index = LazyCell::new(|| Resemblances::new(groups.iter().map(|group| describe(rows, group)).enumerate()));
         let mut similar = BTreeSet::new();
         let mut concerned = BTreeSet::new();
-        let mut entered = BTreeSet::new();
+        let mut manual = BTreeSet::new();
         for entry in list.entries() {
             let user = key(&entry.user);
-            if entry.source == Source::Entered {
-                entered.insert(user);
+            if entry.source == Source::Manual {
+                manual.insert(user);
             }
             if !unchanged.contains(&user) {
                 for group in index.find(&describe_entry(entry)) {
@@ -195,7 +195,7 @@ impl Sides {
                 }
             }
         }
-        sides.extent = Extent { people_count: entered.len(), changed_count: 0 };
+        sides.extent = Extent { people_count: manual.len(), changed_count: 0 };
 
         for group in similar.into_iter().map(|at| &groups[at]) {
             let first = &rows[group[0]];
@@ -214,11 +214,11 @@ impl Sides {
         for entry in list.entries().filter(|entry| concerned.contains(&key(&entry.user))) {
             let address = entry.address();
             sides.sips.entry(address.clone()).or_insert_with(|| entry.user.appearance.sip.clone());
-            let stake = (list.stake_at)(&address);
+            let inherited_data = (list.inherited_data_at)(&address);
             let person =
-                people.entry(address.clone()).or_insert(Person { address, stake, without_row, ..Person::default() });
-            if entry.source != Source::Entered {
-                person.stake = Stake::Nothing;
+                people.entry(address.clone()).or_insert(Person { address, inherited_data, without_row, ..Person::default() });
+            if entry.source != Source::Manual {
+                person.inherited_data = InheritedData::Nothing;
                 person.without_row = WithoutRow::CannotWait;
             }
             person.description.add(&describe_entry(entry));
@@ -281,7 +281,7 @@ impl Sides {
             let row = &rows[self.positions[groups[0]][0]];
             let is_move_by_name =
                 !row.is_skipped() && !before.shares_phone(now) && before.shared_key(now) == Some(Key::Name);
-            if is_move_by_name && person.without_row == WithoutRow::KeepsOtherPhones && person.stake != Stake::Nothing {
+            if is_move_by_name && person.without_row == WithoutRow::KeepsOtherPhones && person.inherited_data != InheritedData::Nothing {
                 let warning = Diagnostic::warning("moved_by_name", "name")
                     .at(row.line)
                     .allowed(format!("a listed person has this name, and moves to this phone: {before}"))
@@ -308,10 +308,10 @@ impl Sides {
         let mut identities = Identities::default();
 
         for (person, result) in self.people.iter().zip(&comparison.results) {
-            let is_only_entered = person.without_row != WithoutRow::CannotWait;
+            let is_only_manual = person.without_row != WithoutRow::CannotWait;
             let groups = match result {
                 MatchResult::Same(groups) => groups.as_slice(),
-                MatchResult::Replaced(_) if !is_only_entered => continue,
+                MatchResult::Replaced(_) if !is_only_manual => continue,
                 MatchResult::Replaced(at) if !rows[self.positions[*at][0]].is_skipped() => std::slice::from_ref(at),
                 MatchResult::HeldBack(groups) => {
                     for at in self.rows_of(groups) {
@@ -321,7 +321,7 @@ impl Sides {
                 }
                 MatchResult::Disabled | MatchResult::Absent | MatchResult::Replaced(_) => {
                     let is_disabled = *result == MatchResult::Disabled;
-                    let is_displaced = is_only_entered && stated.contains_key(&person.address);
+                    let is_displaced = is_only_manual && stated.contains_key(&person.address);
                     identities.note_without_row(person, is_disabled, is_displaced);
                     continue;
                 }
@@ -338,7 +338,7 @@ impl Sides {
                     rows[at].user.appearance.sip.clone_from(&next);
                 }
             }
-            if is_only_entered {
+            if is_only_manual {
                 identities.note_with_rows(person, next, matches!(result, MatchResult::Replaced(_)));
             }
         }

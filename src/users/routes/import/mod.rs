@@ -174,8 +174,8 @@ async fn import(
     plan.view.version = shown;
     plan.view.sheets = sheets;
     plan.view.workbook = notes;
-    if plan.entered_after > users_max {
-        let all = plan.entered_after;
+    if plan.manual_after > users_max {
+        let all = plan.manual_after;
         let reason = format!("{all} users would be entered, more than [users] users_max = {users_max}");
         return Ok(error_response(StatusCode::CONFLICT, reason));
     }

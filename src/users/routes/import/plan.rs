@@ -24,7 +24,7 @@ use crate::feature::Users;
 use crate::files::{
     Absent, Appearance, CUT_OFF, ImportRules, ImportedRow, Loss, USERS_LOST, import_rows, is_generated, word_for_phone,
 };
-use crate::identity::{Answer, AnswerError, Answers, Description, Extent, IdentityConflict, Stake, first_names};
+use crate::identity::{Answer, AnswerError, Answers, Description, Extent, IdentityConflict, InheritedData, first_names};
 use crate::machine::UserImport;
 use crate::records::{BLOCKED, LEAVERS};
 use crate::source_rows::{self, SourceRow};
@@ -42,7 +42,7 @@ const NAMED_MAX: usize = 20;
 pub struct PresentList {
     pub stored: Arc<UserList>,
     /// The stake of the person at an address.
-    pub stake_at: Box<dyn Fn(&Address) -> Stake + Send>,
+    pub inherited_data_at: Box<dyn Fn(&Address) -> InheritedData + Send>,
 }
 
 impl PresentList {
@@ -57,7 +57,7 @@ impl PresentList {
     }
 
     fn has_further_phone(&self, entry: &Appearance) -> bool {
-        self.stored.in_use().directory.appearances_of(&entry.sip).any(|other| other.device != entry.device)
+        self.stored.in_use().user_index.appearances_of(&entry.sip).any(|other| other.device != entry.device)
     }
 }
 
@@ -79,7 +79,7 @@ pub struct Plan {
     /// The entries that its users have afterwards.
     pub users: Vec<ListedUser>,
     pub view: ImportView,
-    pub entered_after: usize,
+    pub manual_after: usize,
     /// Why it must not be carried out: the users do not fit into memory, or people would be removed by accident.
     pub obstacle: Option<Diagnostic>,
 }
@@ -222,9 +222,9 @@ struct User {
     rows: Vec<usize>,
     has_skipped_row: bool,
     /// Number of entered lines.
-    entered_count: usize,
+    manual_count: usize,
     /// Those that are read so far.
-    entered: Vec<ListedUser>,
+    manual: Vec<ListedUser>,
     /// The source that counts for the user now.
     source: Option<Source>,
 }
@@ -310,7 +310,7 @@ impl Diff<'_> {
         for row in list.entries() {
             let (source, entry) = (row.source, &row.user);
             let mut next = Some(key(entry));
-            if source == Source::Entered {
+            if source == Source::Manual {
                 self.before_count += 1;
                 next = self.identities.next_address(entry).and_then(user_hash);
             } else {
@@ -319,7 +319,7 @@ impl Diff<'_> {
 
             if let Some(user) = next.and_then(|user| users.get_mut(&user)) {
                 self.notice(user, source, entry);
-            } else if source != Source::Entered {
+            } else if source != Source::Manual {
                 self.note_staying(entry);
             } else if held.contains(&key(entry)) {
                 self.retained.push(row.user);
@@ -392,11 +392,11 @@ impl Diff<'_> {
 
     /// Compares each user as soon as all entered lines have come, so few of them wait in memory.
     fn compare_all(&mut self, list: &PresentList, mut users: BTreeMap<u64, User>) {
-        for entry in list.entries().filter(|entry| entry.source == Source::Entered) {
+        for entry in list.entries().filter(|entry| entry.source == Source::Manual) {
             let Some(key) = self.identities.next_address(&entry.user).and_then(user_hash) else { continue };
             let Some(user) = users.get_mut(&key) else { continue };
-            user.entered.push(entry.user);
-            if user.entered.len() >= user.entered_count {
+            user.manual.push(entry.user);
+            if user.manual.len() >= user.manual_count {
                 self.compare(key, user);
                 users.remove(&key);
             }
@@ -447,14 +447,14 @@ impl Diff<'_> {
                 let row = &mut self.rows[*at];
                 match source {
                     // A further line does not give a licence back. Its partition may be another one.
-                    Source::Entered if row.absent.licensed => row.user.appearance.licensed = entry.appearance.licensed,
-                    Source::Entered => {}
+                    Source::Manual if row.absent.licensed => row.user.appearance.licensed = entry.appearance.licensed,
+                    Source::Manual => {}
                     _ => complete(&mut row.user.appearance, row.absent, &entry.appearance),
                 }
             }
         }
-        if source == Source::Entered {
-            user.entered_count += 1;
+        if source == Source::Manual {
+            user.manual_count += 1;
             return;
         }
         for &at in user.rows.iter().take(LINES_COMPARED_MAX) {
@@ -469,7 +469,7 @@ impl Diff<'_> {
         let mut rows = self.rows_to_enter(user);
         let is_replaced = self.identities.replaced.contains(&key);
         let has_skipped_row = (!is_replaced && self.skip_words(user, &mut rows)) || user.has_skipped_row;
-        let mut inheritable = user.entered.clone();
+        let mut inheritable = user.manual.clone();
         for entry in &mut inheritable {
             entry.appearance.sip = self.identities.next_address(entry).unwrap_or_default().to_owned();
             if is_replaced {
@@ -488,7 +488,7 @@ impl Diff<'_> {
             imported.push((mem::replace(appearance, Appearance::new("", "", "")), mem::take(person)));
         }
         let import = UserImport::compare(&inheritable, imported);
-        let by_id: BTreeMap<&String, &ListedUser> = user.entered.iter().map(|entry| (&entry.id, entry)).collect();
+        let by_id: BTreeMap<&String, &ListedUser> = user.manual.iter().map(|entry| (&entry.id, entry)).collect();
         for ((at, mut after), emptied) in rows.into_iter().zip(import.users).zip(emptied) {
             for ((text, _), is_emptied) in details(&mut after.person, self.rows[at].absent).into_iter().zip(emptied) {
                 if is_emptied {
@@ -504,7 +504,7 @@ impl Diff<'_> {
                 self.report(Change::New, &after, &after);
             }
             let phone = after.appearance.phone_hash();
-            self.is_new_phone[at] = is_replaced || user.entered.iter().all(|had| had.appearance.phone_hash() != phone);
+            self.is_new_phone[at] = is_replaced || user.manual.iter().all(|had| had.appearance.phone_hash() != phone);
             self.rows[at].user = after;
         }
 
@@ -512,17 +512,17 @@ impl Diff<'_> {
             // A skipped row with a faulty address may be this user's second line.
             let is_in_skipped_row = self.skipped_phones.contains(&inheritable[at].appearance.device.to_lowercase());
             if (has_skipped_row || is_in_skipped_row) && !is_replaced {
-                let entry = SourceRow::new(Source::Entered, inheritable[at].clone(), None);
+                let entry = SourceRow::new(Source::Manual, inheritable[at].clone(), None);
                 self.note_without_row(Sharer { entry, is_retained: true });
             } else {
-                self.report(Change::Removed, &user.entered[at], &user.entered[at]);
+                self.report(Change::Removed, &user.manual[at], &user.manual[at]);
             }
         }
     }
 
     /// Takes out the rows in which a word would replace a phone. Returns whether there was one.
     fn skip_words(&mut self, user: &User, rows: &mut Vec<usize>) -> bool {
-        let present = Vec::from_iter(user.entered.iter().map(|entry| entry.appearance.device.clone()));
+        let present = Vec::from_iter(user.manual.iter().map(|entry| entry.appearance.device.clone()));
         let stated = Vec::from_iter(rows.iter().map(|at| self.rows[*at].user.appearance.device.clone()));
         rows.retain(|at| {
             let row = &self.rows[*at];
@@ -536,18 +536,18 @@ impl Diff<'_> {
 
     /// Skips rows that another source has, too. An entered copy would outlive the entry there, such as a disabled account.
     fn rows_to_enter(&mut self, user: &User) -> Vec<usize> {
-        let is_foreign = |at: &usize| self.existing.contains(at) && !is_among(&self.rows[*at], &user.entered);
+        let is_foreign = |at: &usize| self.existing.contains(at) && !is_among(&self.rows[*at], &user.manual);
         let (foreign, imported): (Vec<usize>, Vec<usize>) = user.rows.iter().copied().partition(is_foreign);
 
         // Either the other source stays in charge, or an export has listed its overruled entries beside the entered ones.
-        if imported.is_empty() == user.entered.is_empty() {
+        if imported.is_empty() == user.manual.is_empty() {
             self.skipped.extend(foreign);
             return imported;
         }
 
         // One source counts with all lines of a user, so all rows are needed.
         if let Some(source) = user.source
-            && source != Source::Entered
+            && source != Source::Manual
             && self.overruling.len() < REPORTED_MAX
             && let Some(row) = imported.first().map(|at| &self.rows[*at])
         {
@@ -576,8 +576,8 @@ impl Diff<'_> {
         for user in &users {
             after.add_user(&user.appearance, &user.person);
         }
-        let entered_after = after.people;
-        let mut loss = Loss::detect(before, entered_after);
+        let manual_after = after.people;
+        let mut loss = Loss::detect(before, manual_after);
         // A file that changes many keys and also lacks many people is probably the wrong one.
         if !identities.waiting.is_empty() && extent.are_many(removed) {
             loss = Some(Loss { before, after: before.saturating_sub(removed) });
@@ -602,7 +602,7 @@ impl Diff<'_> {
             problems: diagnostics.take(REPORTED_MAX).map(RowProblemView::from_diagnostic).collect(),
             ..ImportView::default()
         };
-        Plan { identities, replaces: terms.replace, users, view, entered_after, obstacle, ..Plan::default() }
+        Plan { identities, replaces: terms.replace, users, view, manual_after, obstacle, ..Plan::default() }
     }
 }
 

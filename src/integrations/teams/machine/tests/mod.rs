@@ -84,14 +84,14 @@ fn an_outage_slows_all_requests_down() {
     let mut site = Site::new();
     (0..1_000).for_each(|person| site.call(person, true));
     let mut sent = 0;
-    for now in (0..600_000).step_by(50).map(Moment) {
+    for now in (0..600_000).step_by(50).map(Timestamp) {
         while let Some(request) = site.node.next_request(now) {
             site.node.answered(request, UNKNOWN, now);
             sent += 1;
         }
     }
     assert!((40..50).contains(&sent), "{sent}");
-    site.now = Moment(600_000);
+    site.now = Timestamp(600_000);
     site.run_s(45);
     assert_eq!(site.shown().len(), 1_000);
 }
@@ -107,7 +107,7 @@ fn a_missing_or_deleted_account_costs_one_lookup_an_hour() {
         site.now = site.now.after_ms(60_000);
     }
     assert_eq!(site.tenant.counts.requests, 3);
-    site.now = Moment(3_700_000);
+    site.now = Timestamp(3_700_000);
     site.node.observe("7", true, site.now);
     site.run_s(2);
     assert_eq!(site.shown(), [7]);

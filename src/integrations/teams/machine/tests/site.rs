@@ -11,22 +11,22 @@ pub const UNKNOWN: Outcome = Outcome::Failed { is_definite: false, retry_after_m
 pub struct Site {
     pub node: Statuses,
     pub tenant: Tenant,
-    pub now: Moment,
+    pub now: Timestamp,
     pub calls: BTreeSet<usize>,
     pub marks: BTreeMap<ObjectId, Mark>,
     pub lag_ms_max: u64,
-    stored_pause: Moment,
+    stored_pause: Timestamp,
     /// A commit takes one step.
     commit: Option<Batch>,
-    responses: Vec<(Moment, Request, Outcome)>,
+    responses: Vec<(Timestamp, Request, Outcome)>,
     /// Requests that take effect after the node has given them up.
-    late: Vec<(Moment, Action)>,
-    retry_after: Moment,
+    late: Vec<(Timestamp, Action)>,
+    retry_after: Timestamp,
 }
 
 impl Site {
     pub fn new() -> Self {
-        let now = Moment(0);
+        let now = Timestamp(0);
         Self {
             node: Statuses::resume(Vec::new(), now, &[], RATE, now),
             tenant: Tenant::default(),
@@ -135,7 +135,7 @@ impl Site {
     }
 }
 
-fn execute(tenant: &mut Tenant, action: &Action, now: Moment) -> Outcome {
+fn execute(tenant: &mut Tenant, action: &Action, now: Timestamp) -> Outcome {
     match action {
         Action::Find(user) => return user.parse().map_or(Outcome::NoAccount, |id| Outcome::Found(ObjectId(id))),
         Action::Set(id) => tenant.set(id.0 as usize, true, EXPIRY_MINUTES * 60_000, now.0),

@@ -20,7 +20,7 @@ use lyncpin_node::actor::node::last_takeover::Takeover;
 use lyncpin_node::store::cluster_node::health::StoreFault;
 use lyncpin_node::store::cluster_node::{ClusterNode, FEATURE_LEVEL, StatusSource};
 use lyncpin_proto::alert::Tag;
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_site::node_status::NodeStatus;
 use lyncpin_site::pair_address::PairAddress;
 use lyncpin_site::turn;
@@ -319,7 +319,7 @@ impl NodeBackend {
             return;
         }
         let TakeoverView { at_ms, is_planned, from, to, moved, stayed, gap_ms } = newest.clone();
-        let at = Moment(at_ms);
+        let at = Timestamp(at_ms);
         let gap = Duration::from_millis(gap_ms);
         self.node.last_takeover.was(Takeover { at, is_planned, from, to, moved, stayed, gap });
     }

@@ -9,7 +9,7 @@
 
 use std::sync::Arc;
 
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 
 use super::phone::Phone;
 
@@ -29,24 +29,24 @@ const FAST_ROUND_PAUSE_MS: u64 = 1_800_000;
 #[derive(Debug, Default)]
 pub struct Audit {
     /// The rest of this round, with the beginning of each phone's silence. The longest silence is last.
-    round: Vec<(Moment, Arc<str>)>,
+    round: Vec<(Timestamp, Arc<str>)>,
     is_fast: bool,
     has_found_loss: bool,
-    fast_allowed_at: Moment,
-    next_at: Option<Moment>,
+    fast_allowed_at: Timestamp,
+    next_at: Option<Timestamp>,
 }
 
 impl Audit {
     /// When to call [`Audit::take_due`].
-    pub fn deadline(&self) -> Option<Moment> {
+    pub fn deadline(&self) -> Option<Timestamp> {
         self.next_at
     }
 
-    pub fn monitor_started(&mut self, now: Moment) {
+    pub fn monitor_started(&mut self, now: Timestamp) {
         self.next_at.get_or_insert(now.after_ms(SILENCE_MS + INTERVAL_MS));
     }
 
-    pub fn monitor_lost(&mut self, now: Moment) {
+    pub fn monitor_lost(&mut self, now: Timestamp) {
         if now >= self.fast_allowed_at {
             self.fast_allowed_at = now.after_ms(FAST_ROUND_PAUSE_MS);
             self.has_found_loss = true;
@@ -56,7 +56,7 @@ impl Audit {
     }
 
     /// The device whose turn has come. It needs no probe if its silence no longer dates from the returned time.
-    pub fn take_due<'a>(&mut self, phones: impl Iterator<Item = &'a Phone>, now: Moment) -> Option<(Moment, Arc<str>)> {
+    pub fn take_due<'a>(&mut self, phones: impl Iterator<Item = &'a Phone>, now: Timestamp) -> Option<(Timestamp, Arc<str>)> {
         if now < self.next_at? {
             return None;
         }
@@ -73,7 +73,7 @@ impl Audit {
         due
     }
 
-    fn begin_round<'a>(&mut self, phones: impl Iterator<Item = &'a Phone>, now: Moment) {
+    fn begin_round<'a>(&mut self, phones: impl Iterator<Item = &'a Phone>, now: Timestamp) {
         self.is_fast = std::mem::take(&mut self.has_found_loss);
         let silence_ms = if self.is_fast { FAST_SILENCE_MS } else { SILENCE_MS };
         for phone in phones {

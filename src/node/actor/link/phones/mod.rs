@@ -25,7 +25,7 @@ use std::sync::Arc;
 use lyncpin_cti::{LinkFailed, RequestId};
 use lyncpin_proto::config::Cti;
 use lyncpin_proto::csta::{Features, Outcome, Service};
-use lyncpin_proto::id::{Moment, SessionId};
+use lyncpin_proto::id::{Timestamp, SessionId};
 use lyncpin_proto::machine::server_choice::Presence;
 
 use self::audit::Audit;
@@ -152,8 +152,8 @@ pub struct Phones {
     by_session: HashMap<SessionId, Vec<Arc<str>>>,
     queue: Queue,
     audit: Audit,
-    timers: BTreeSet<(Moment, Arc<str>)>,
-    sweep_at: Option<Moment>,
+    timers: BTreeSet<(Timestamp, Arc<str>)>,
+    sweep_at: Option<Timestamp>,
     /// Counts starts of monitors and events, to order them against requests.
     seq: u64,
     unmonitored: usize,
@@ -217,7 +217,7 @@ impl Phones {
     }
 
     /// When the phone's last monitor began. `None`: the phone is not in the table.
-    pub fn monitored_since(&self, device: &str) -> Option<Moment> {
+    pub fn monitored_since(&self, device: &str) -> Option<Timestamp> {
         self.all.get(device).map(|phone| phone.monitored_since)
     }
 
@@ -253,12 +253,12 @@ impl Phones {
 /// Timers, and the bookkeeping after each change.
 impl Phones {
     /// When to call [`Phones::tick`].
-    pub fn deadline(&self) -> Option<Moment> {
+    pub fn deadline(&self) -> Option<Timestamp> {
         let audit_at = if self.abilities.has_monitors_in_driver { None } else { self.audit.deadline() };
         [self.timers.first().map(|(at, _)| *at), self.sweep_at, audit_at].into_iter().flatten().min()
     }
 
-    pub fn tick(&mut self, now: Moment) {
+    pub fn tick(&mut self, now: Timestamp) {
         while self.timers.first().is_some_and(|(at, _)| *at <= now) {
             let Some((at, device)) = self.timers.pop_first() else { break };
             let Some(phone) = self.all.get_mut(&device) else { continue };
@@ -289,7 +289,7 @@ impl Phones {
     }
 
     /// Ends the expired subscriptions. One for which a switchover still waits does not expire.
-    fn sweep(&mut self, now: Moment) {
+    fn sweep(&mut self, now: Timestamp) {
         let mut expired = Vec::new();
         let mut next = None;
         for phone in self.all.values() {
@@ -314,17 +314,17 @@ impl Phones {
         }
     }
 
-    fn sweep_by(&mut self, at: Moment) {
+    fn sweep_by(&mut self, at: Timestamp) {
         self.sweep_at = Some(at.min(self.sweep_at.unwrap_or(at)));
     }
 
-    fn retry_at(&mut self, device: &Arc<str>, at: Moment) {
+    fn retry_at(&mut self, device: &Arc<str>, at: Timestamp) {
         let Some(phone) = self.all.get_mut(device) else { return };
         phone.retry_at = Some(at);
         self.timers.insert((at, device.clone()));
     }
 
-    fn suspect(&mut self, device: &Arc<str>, now: Moment) {
+    fn suspect(&mut self, device: &Arc<str>, now: Timestamp) {
         let Some(phone) = self.all.get_mut(device) else { return };
         if phone.trust == Trust::Trusted {
             let at = now.after_ms(EVENT_DELAY_MAX_MS);
@@ -381,7 +381,7 @@ impl Phones {
         self.entry(&device).subscribe(session)
     }
 
-    fn change_subscriptions(&mut self, session: &SessionId, now: Moment, change: impl Fn(&mut Subscriber)) {
+    fn change_subscriptions(&mut self, session: &SessionId, now: Timestamp, change: impl Fn(&mut Subscriber)) {
         for device in self.devices_of(session) {
             if let Some(subscriber) = self.subscriber(session, &device) {
                 change(subscriber);
@@ -390,7 +390,7 @@ impl Phones {
         }
     }
 
-    fn remove_if(&mut self, session: &SessionId, now: Moment, is_meant: impl Fn(&Stage) -> bool) {
+    fn remove_if(&mut self, session: &SessionId, now: Timestamp, is_meant: impl Fn(&Stage) -> bool) {
         for device in self.devices_of(session) {
             if self.subscriber(session, &device).is_some_and(|subscriber| is_meant(&subscriber.stage)) {
                 self.remove(session, &device, now);
@@ -398,7 +398,7 @@ impl Phones {
         }
     }
 
-    fn remove(&mut self, session: &SessionId, device: &Arc<str>, now: Moment) {
+    fn remove(&mut self, session: &SessionId, device: &Arc<str>, now: Timestamp) {
         if let Some(devices) = self.by_session.get_mut(session) {
             devices.retain(|other| other != device);
             if devices.is_empty() {
@@ -412,11 +412,11 @@ impl Phones {
     }
 
     /// Must follow each change of a phone: serves its subscribers, counts it, and queues or removes it.
-    fn update(&mut self, device: &str, now: Moment) {
+    fn update(&mut self, device: &str, now: Timestamp) {
         self.update_with(device, now, Queue::push_back);
     }
 
-    fn update_with(&mut self, device: &str, now: Moment, enqueue: fn(&mut Queue, Priority, Job)) {
+    fn update_with(&mut self, device: &str, now: Timestamp, enqueue: fn(&mut Queue, Priority, Job)) {
         let Some(phone) = self.all.get_mut(device) else { return };
         phone.serve(now, &mut self.notices);
 

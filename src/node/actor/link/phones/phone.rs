@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use lyncpin_cti::LinkFailed;
 use lyncpin_proto::csta::{Event, EventBody, Failure, LocalState, Outcome};
-use lyncpin_proto::id::{Moment, SessionId};
+use lyncpin_proto::id::{Timestamp, SessionId};
 use lyncpin_proto::machine::server_choice::Presence;
 use lyncpin_proto::machine::session::SNAPSHOT_RETRY_MS;
 
@@ -36,7 +36,7 @@ pub enum Trust {
     #[default]
     Trusted,
     /// The monitor is renewed at this time, unless an event arrives. A snapshot can be ahead of the events.
-    Suspected(Moment),
+    Suspected(Timestamp),
     Renewing,
 }
 
@@ -46,12 +46,12 @@ pub struct Phone {
     pub device: Arc<str>,
     /// The phone system's id of the monitor.
     pub xref: Option<Arc<str>>,
-    pub monitored_since: Moment,
+    pub monitored_since: Timestamp,
     pub trust: Trust,
     /// A snapshot checks the monitor when the phone system has time.
     pub needs_check: bool,
     /// The time of the monitor's start, last event or last turn in the audit.
-    pub silent_since: Moment,
+    pub silent_since: Timestamp,
     /// The audit's next request is due: the stop of `replaced`, or else a second monitor.
     pub needs_probe: bool,
     /// The monitor that a probe has replaced, until it is stopped.
@@ -69,13 +69,13 @@ pub struct Phone {
     /// The other node gets no monitor until this one has stopped.
     pub is_released: bool,
     /// After a failure, only a session's own request starts a monitor before this time.
-    pub retry_at: Option<Moment>,
+    pub retry_at: Option<Timestamp>,
     /// How often a sign-in has met a limit of monitors. Unless this is 0, the sign-in waits for `retry_at` too.
     pub room_retries: u8,
     /// The meaning of the last failed MonitorStart.
     pub without_monitor: Presence,
     /// When the phone system last ended the monitor, and how often it has done so in quick succession.
-    pub ended_at: Moment,
+    pub ended_at: Timestamp,
     pub quick_ends: u8,
     /// The values that the table has last published.
     pub is_counted: bool,
@@ -188,7 +188,7 @@ impl Phone {
     }
 
     /// Only an idle phone is probed. If the picture has calls, a snapshot first shows whether they still exist.
-    pub fn plan_probe(&mut self, now: Moment) {
+    pub fn plan_probe(&mut self, now: Timestamp) {
         self.silent_since = now;
         self.needs_probe = true;
         self.needs_check |= !self.picture.calls.is_empty();
@@ -205,7 +205,7 @@ impl Phone {
     }
 
     /// Advances each subscriber as far as the phone's state allows.
-    pub fn serve(&mut self, now: Moment, notices: &mut Vec<Notice>) {
+    pub fn serve(&mut self, now: Timestamp, notices: &mut Vec<Notice>) {
         let Some(xref) = &self.xref else { return };
         if self.trust == Trust::Renewing {
             return;
@@ -264,7 +264,7 @@ impl Phone {
     }
 
     /// Applies an event of the monitor, and passes it on.
-    pub fn report(&mut self, event: &EventBody, now: Moment, notices: &mut Vec<Notice>) {
+    pub fn report(&mut self, event: &EventBody, now: Timestamp, notices: &mut Vec<Notice>) {
         self.silent_since = now;
         // The event proves that the monitor runs. Only a replaced one must still be stopped.
         if self.replaced.is_none() {
@@ -314,7 +314,7 @@ impl Phone {
     }
 
     /// Passes on the failure of a MonitorStart. Returns when the table may try again by itself.
-    pub fn refuse(&mut self, result: &Result<Outcome, LinkFailed>, now: Moment, notices: &mut Vec<Notice>) -> Moment {
+    pub fn refuse(&mut self, result: &Result<Outcome, LinkFailed>, now: Timestamp, notices: &mut Vec<Notice>) -> Timestamp {
         let is_lasting = is_lasting(result);
         let is_for_standby = self.subscribers.iter().all(|subscriber| subscriber.purpose() == Some(Purpose::Standby));
         self.trust = Trust::Trusted;
@@ -360,7 +360,7 @@ impl Phone {
     }
 
     /// The phone system has ended the monitor by itself.
-    pub fn count_end(&mut self, now: Moment) {
+    pub fn count_end(&mut self, now: Timestamp) {
         if now.ms_from(self.ended_at) >= RETENTION_MS {
             self.quick_ends = 0;
         }
@@ -368,7 +368,7 @@ impl Phone {
         self.ended_at = now;
     }
 
-    pub fn is_flapping(&self, now: Moment) -> bool {
+    pub fn is_flapping(&self, now: Timestamp) -> bool {
         self.xref.is_none() && self.quick_ends >= QUICK_ENDS_MAX && now < self.ended_at.after_ms(RETRY_MS)
     }
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use lyncpin_cti::LinkFailed;
 use lyncpin_proto::csta::{Event, EventBody, Failure, MonitorObject, Outcome, Service};
-use lyncpin_proto::id::{Moment, SessionId};
+use lyncpin_proto::id::{Timestamp, SessionId};
 use lyncpin_proto::machine::server_choice::Presence;
 
 use super::audit::Audit;
@@ -22,7 +22,7 @@ impl Phones {
     }
 
     /// Takes the first job of the queue. `None`: it needs no request any more.
-    pub fn next_request(&mut self, now: Moment) -> Option<Request> {
+    pub fn next_request(&mut self, now: Timestamp) -> Option<Request> {
         match self.queue.pop()? {
             (priority, Job::Phone(device)) => self.request_for(device, priority, now),
             (_, Job::Query(query)) => {
@@ -41,7 +41,7 @@ impl Phones {
         }
     }
 
-    fn request_for(&mut self, device: Arc<str>, priority: Priority, now: Moment) -> Option<Request> {
+    fn request_for(&mut self, device: Arc<str>, priority: Priority, now: Timestamp) -> Option<Request> {
         let phone = self.all.get_mut(&device)?;
         if phone.queued != Some(priority) {
             // The phone's priority has changed since this job was queued.
@@ -86,7 +86,7 @@ impl Phones {
     }
 
     /// Handles the result of a request. [`Phones::interrupt`] must follow a lost one.
-    pub fn complete(&mut self, receipt: Receipt, result: &Result<Outcome, LinkFailed>, now: Moment) {
+    pub fn complete(&mut self, receipt: Receipt, result: &Result<Outcome, LinkFailed>, now: Timestamp) {
         if *result == Err(LinkFailed::Lost) {
             return;
         }
@@ -145,14 +145,14 @@ impl Phones {
     }
 
     /// If the id of a MonitorStop belongs to another monitor by now, the request may have stopped that one.
-    fn suspect_new_holder(&mut self, xref: &str, now: Moment) {
+    fn suspect_new_holder(&mut self, xref: &str, now: Timestamp) {
         if let Some(other) = self.by_xref.get(xref).cloned() {
             self.suspect(&other, now);
         }
     }
 
     /// A refused probe changes nothing. After a granted one, a snapshot finds any call that the first monitor has missed.
-    fn probed(&mut self, device: &Arc<str>, result: &Result<Outcome, LinkFailed>, now: Moment) {
+    fn probed(&mut self, device: &Arc<str>, result: &Result<Outcome, LinkFailed>, now: Timestamp) {
         let Ok(Outcome::MonitorStart { xref, .. }) = result else { return };
         let replaced = self.started(device, xref.as_str().into(), now);
         let phone = self.entry(device);
@@ -161,7 +161,7 @@ impl Phones {
         phone.replaced = replaced;
     }
 
-    fn replaced_was_lost(&mut self, device: &str, now: Moment) {
+    fn replaced_was_lost(&mut self, device: &str, now: Timestamp) {
         self.audit.monitor_lost(now);
         if let Some(phone) = self.all.get_mut(device) {
             phone.synchronise_again(&mut self.notices);
@@ -169,7 +169,7 @@ impl Phones {
     }
 
     /// Returns the phone's former monitor, which the caller must stop.
-    fn started(&mut self, device: &Arc<str>, xref: Arc<str>, now: Moment) -> Option<Arc<str>> {
+    fn started(&mut self, device: &Arc<str>, xref: Arc<str>, now: Timestamp) -> Option<Arc<str>> {
         self.audit.monitor_started(now);
         if let Some(other) = self.by_xref.insert(xref.clone(), device.clone())
             && other != *device
@@ -207,7 +207,7 @@ impl Phones {
         Some(former)
     }
 
-    fn refused(&mut self, device: &Arc<str>, result: &Result<Outcome, LinkFailed>, now: Moment) {
+    fn refused(&mut self, device: &Arc<str>, result: &Result<Outcome, LinkFailed>, now: Timestamp) {
         let Some(phone) = self.all.get_mut(device) else { return };
         if self.abilities.has_standby && matches!(result, Ok(Outcome::Failed(failure)) if failure.means_monitor_limit())
         {
@@ -230,13 +230,13 @@ impl Phones {
     }
 
     /// A refusal makes the sessions wait before they ask again, and shows the fault to their users and in the status.
-    pub(super) fn refuse_if_flapping(&mut self, device: &Arc<str>, now: Moment) {
+    pub(super) fn refuse_if_flapping(&mut self, device: &Arc<str>, now: Timestamp) {
         if self.all.get(device).is_some_and(|phone| phone.is_flapping(now)) {
             self.refused(device, &Ok(Outcome::Failed(Failure::resource_generic())), now);
         }
     }
 
-    fn read(&mut self, device: &Arc<str>, part: Part, seq: u64, result: &Result<Outcome, LinkFailed>, now: Moment) {
+    fn read(&mut self, device: &Arc<str>, part: Part, seq: u64, result: &Result<Outcome, LinkFailed>, now: Timestamp) {
         let Some(phone) = self.all.get_mut(device) else { return };
         if part == Part::Calls {
             phone.needs_check = false;
@@ -273,7 +273,7 @@ impl Phones {
     }
 
     /// Passes an event to the subscribers of its phone. False: its monitor is unknown.
-    pub fn report(&mut self, event: &Event, now: Moment) -> bool {
+    pub fn report(&mut self, event: &Event, now: Timestamp) -> bool {
         let Some(device) = self.by_xref.get(event.xref.as_str()).cloned() else { return false };
         if event.body == EventBody::MonitorStopped {
             self.end_monitor(&device);
@@ -308,7 +308,7 @@ impl Phones {
     }
 
     /// The phone system reports that it has dropped events. The caller must make the sessions take snapshots.
-    pub fn lose_events(&mut self, now: Moment) {
+    pub fn lose_events(&mut self, now: Timestamp) {
         for device in self.sorted_devices() {
             if let Some(phone) = self.all.get_mut(&device) {
                 phone.picture.outdate(Validity::Unread);
@@ -318,7 +318,7 @@ impl Phones {
     }
 
     /// The link is lost, with all monitors and open requests. The queue is filled for its return.
-    pub fn interrupt(&mut self, now: Moment) {
+    pub fn interrupt(&mut self, now: Timestamp) {
         while let Some((_, job)) = self.queue.pop() {
             if let Job::Query(query) = job {
                 self.answer(query.session, query.request_id, Err(LinkFailed::Lost));

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use lyncpin_cti::RequestId;
 use lyncpin_proto::csta::{CallInSnapshot, EventBody, LocalState};
-use lyncpin_proto::id::{Moment, SessionId};
+use lyncpin_proto::id::{Timestamp, SessionId};
 use lyncpin_proto::machine::call::Calls;
 use tokio::sync::mpsc;
 
@@ -52,7 +52,7 @@ pub enum Stage {
     Notified,
     /// The phone system was busy or silent. The session asks again by this time, if it still needs the phone.
     Retrying {
-        until: Moment,
+        until: Timestamp,
     },
 }
 
@@ -60,7 +60,7 @@ pub enum Stage {
 #[derive(Debug)]
 pub struct Expectation {
     pub purpose: Purpose,
-    pub until: Moment,
+    pub until: Timestamp,
     /// See [`crate::actor::messages::Phone::call`].
     pub recorded_call: Option<Arc<str>>,
     /// The events of present calls. The session may have stopped at the other node before they arrived there.
@@ -70,7 +70,7 @@ pub struct Expectation {
 }
 
 impl Expectation {
-    pub fn new(purpose: Purpose, until: Moment) -> Self {
+    pub fn new(purpose: Purpose, until: Timestamp) -> Self {
         Self { purpose, until, recorded_call: None, call_events: Vec::new(), pending: Vec::new() }
     }
 
@@ -141,7 +141,7 @@ impl Subscriber {
         }
     }
 
-    pub fn expires_at(&self) -> Option<Moment> {
+    pub fn expires_at(&self) -> Option<Timestamp> {
         match &self.stage {
             Stage::Expected(Expectation { until, .. }) | Stage::Retrying { until } => Some(*until),
             _ => None,

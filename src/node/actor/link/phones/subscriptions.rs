@@ -2,7 +2,7 @@
 
 use lyncpin_cti::{LinkFailed, RequestId};
 use lyncpin_proto::csta::Service;
-use lyncpin_proto::id::{Moment, SessionId};
+use lyncpin_proto::id::{Timestamp, SessionId};
 use tokio::sync::mpsc;
 
 use super::phone::Trust;
@@ -14,7 +14,7 @@ use crate::actor::messages::{self, Purpose, Synchronise};
 
 impl Phones {
     /// Follows a phone for a session that does not run here. `pending` is dropped when it is followed or refused.
-    pub fn expect(&mut self, wanted: messages::Phone, purpose: Purpose, pending: Option<mpsc::Sender<!>>, now: Moment) {
+    pub fn expect(&mut self, wanted: messages::Phone, purpose: Purpose, pending: Option<mpsc::Sender<!>>, now: Timestamp) {
         let until = now.after_ms(retention_ms(purpose));
         self.sweep_by(until);
         let phone = self.entry(&wanted.device);
@@ -51,7 +51,7 @@ impl Phones {
     }
 
     /// See [`messages::EndStandby`].
-    pub fn end_standby(&mut self, now: Moment) {
+    pub fn end_standby(&mut self, now: Timestamp) {
         for device in self.sorted_devices() {
             if let Some(phone) = self.all.get_mut(&device) {
                 phone.subscribers.retain(|subscriber| subscriber.purpose() != Some(Purpose::Standby));
@@ -61,7 +61,7 @@ impl Phones {
     }
 
     /// See [`messages::Announce`]. A subscription that the table has already stays as it is.
-    pub fn announce(&mut self, session: &SessionId, device: &str, has_calls: bool, now: Moment) {
+    pub fn announce(&mut self, session: &SessionId, device: &str, has_calls: bool, now: Timestamp) {
         if self.subscriber(session, device).is_none() {
             self.add(session, device).has_calls = has_calls;
             self.update(device, now);
@@ -83,7 +83,7 @@ impl Phones {
         device: &str,
         occasion: Occasion,
         has_calls: bool,
-        now: Moment,
+        now: Timestamp,
     ) {
         let is_new = occasion != Occasion::Recovery;
         // Such a driver must learn of each sign-in, because it then checks the phone, or logs its user on again.
@@ -108,31 +108,31 @@ impl Phones {
     }
 
     /// Handles a session's MonitorStop.
-    pub fn unsubscribe(&mut self, session: &SessionId, stopped: &str, now: Moment) {
+    pub fn unsubscribe(&mut self, session: &SessionId, stopped: &str, now: Timestamp) {
         self.remove_if(session, now, |stage| matches!(stage, Stage::Served { xref } if **xref == *stopped));
     }
 
     /// The session has ended, or has left this link.
-    pub fn leave(&mut self, session: &SessionId, now: Moment) {
+    pub fn leave(&mut self, session: &SessionId, now: Timestamp) {
         self.remove_if(session, now, |_| true);
     }
 
     /// The session has been notified that the link is up, and will ask for the monitors that it still needs.
-    pub fn notified(&mut self, session: &SessionId, now: Moment) {
+    pub fn notified(&mut self, session: &SessionId, now: Timestamp) {
         self.change_subscriptions(session, now, |subscriber| subscriber.stage = Stage::Notified);
     }
 
     /// The session has asked for all monitors that it needs.
-    pub fn recovered(&mut self, session: &SessionId, now: Moment) {
+    pub fn recovered(&mut self, session: &SessionId, now: Timestamp) {
         self.remove_if(session, now, |stage| matches!(stage, Stage::Notified));
     }
 
-    pub fn set_has_calls(&mut self, session: &SessionId, has_calls: bool, now: Moment) {
+    pub fn set_has_calls(&mut self, session: &SessionId, has_calls: bool, now: Timestamp) {
         self.change_subscriptions(session, now, |subscriber| subscriber.has_calls = has_calls);
     }
 
     /// The session's user has sent a request. A missing monitor is requested at once.
-    pub fn hurry(&mut self, session: &SessionId, now: Moment) {
+    pub fn hurry(&mut self, session: &SessionId, now: Timestamp) {
         for device in self.devices_of(session) {
             if let Some(phone) = self.all.get_mut(&device) {
                 phone.is_hurried = true;
@@ -170,7 +170,7 @@ impl Phones {
     }
 
     /// The request for a session's service that goes to the phone system now. The picture learns from its result.
-    pub fn pass(&mut self, session: SessionId, request_id: RequestId, service: Service, now: Moment) -> Request {
+    pub fn pass(&mut self, session: SessionId, request_id: RequestId, service: Service, now: Timestamp) -> Request {
         let read = Part::read_by(&service);
         if service.changes_world() || matches!(read, Some((Part::Calls, _))) {
             self.change_subscriptions(&session, now, |subscriber| subscriber.awaits_first_snapshot = false);

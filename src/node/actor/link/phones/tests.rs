@@ -44,7 +44,7 @@ struct Site {
     /// The other node has the last monitors.
     is_at_limit: bool,
     granted: usize,
-    now: Moment,
+    now: Timestamp,
     clients: BTreeMap<usize, Client>,
     requests: u64,
     unanswered: VecDeque<Request>,

@@ -16,7 +16,7 @@ const SETTLES_MS: u64 = 300;
 struct Lines {
     open: Option<InvokeId>,
     answers: u32,
-    done_at: Option<Moment>,
+    done_at: Option<Timestamp>,
 }
 
 impl Driver for Lines {
@@ -24,7 +24,7 @@ impl Driver for Lines {
         *self = Self::default();
     }
 
-    fn received(&mut self, bytes: &[u8], now: Moment) -> Result<Vec<Output>, LinkBroken> {
+    fn received(&mut self, bytes: &[u8], now: Timestamp) -> Result<Vec<Output>, LinkBroken> {
         assert_eq!(bytes, b"ok\n");
         let Some(invoke_id) = self.open else { return Ok(vec![Output::WriteToAct(b"status\n".to_vec())]) };
         self.answers += 1;
@@ -35,7 +35,7 @@ impl Driver for Lines {
         Ok(Vec::new())
     }
 
-    fn send_own(&mut self, request: LinkRequest, _: Moment) -> Result<Vec<Output>, EncodeError> {
+    fn send_own(&mut self, request: LinkRequest, _: Timestamp) -> Result<Vec<Output>, EncodeError> {
         Ok(match request {
             LinkRequest::Login => vec![Output::Received(Received::Granted { duration_ms: 0, resumed: false })],
             LinkRequest::QueryStatus => vec![Output::Received(Received::Status(SystemStatus::Usable))],
@@ -43,7 +43,7 @@ impl Driver for Lines {
         })
     }
 
-    fn send(&mut self, invoke_id: InvokeId, service: &Service, _: Moment) -> Result<Vec<Output>, EncodeError> {
+    fn send(&mut self, invoke_id: InvokeId, service: &Service, _: Timestamp) -> Result<Vec<Output>, EncodeError> {
         if matches!(service, Service::GetDoNotDisturb { .. }) {
             let outcome = Outcome::GetDoNotDisturb { on: false };
             return Ok(vec![Output::Received(Received::Answer { invoke_id, outcome })]);
@@ -52,17 +52,17 @@ impl Driver for Lines {
         Ok(vec![Output::WriteFor { invoke_id, bytes: b"first\n".to_vec() }])
     }
 
-    fn abandon(&mut self, _: InvokeId, _: Moment) {
+    fn abandon(&mut self, _: InvokeId, _: Timestamp) {
         self.open = None;
     }
 
     fn mark_parties(&mut self, _: IsAmbiguous) {}
 
-    fn deadline(&self) -> Option<Moment> {
+    fn deadline(&self) -> Option<Timestamp> {
         self.done_at
     }
 
-    fn tick(&mut self, _: Moment) -> Result<Vec<Output>, LinkBroken> {
+    fn tick(&mut self, _: Timestamp) -> Result<Vec<Output>, LinkBroken> {
         self.done_at = None;
         let answer = |invoke_id| Output::Received(Received::Answer { invoke_id, outcome: Outcome::AnswerCall });
         Ok(self.open.take().map(answer).into_iter().collect())

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::sip::{Message, reason_of};
 
 use super::rig::{ALICE, categories, line};
@@ -14,7 +14,7 @@ const FE02: &str = "<sip:FE02.lab.example:5061;transport=TLS>";
 
 struct Site {
     machine: FrontEnds,
-    now: Moment,
+    now: Timestamp,
     open: VecDeque<(FrontEnd, Message)>,
 }
 
@@ -35,7 +35,7 @@ impl Site {
             other_pools: vec![server("pool02").host],
             is_trusted: Box::new(|host| host.ends_with(".lab.example")),
         };
-        let mut site = Self { machine: FrontEnds::new(settings, topology), now: Moment(1_000), open: VecDeque::new() };
+        let mut site = Self { machine: FrontEnds::new(settings, topology), now: Timestamp(1_000), open: VecDeque::new() };
         assert_eq!(site.tick(), ["first: connect 0"]);
         assert_eq!(site.connected(FrontEnd::First), ["first: up"]);
         site
@@ -169,7 +169,7 @@ fn a_circle_of_redirects_has_a_pause_and_a_report() {
     }
     assert_eq!(site.answer(Some(FE02)), [""; 0]);
     assert!(site.machine.delayed().is_some_and(|delayed| delayed.why.contains("in a circle")));
-    assert_eq!((site.tick(), site.now), (vec!["first: REGISTER alice".to_owned()], Moment(5_000)));
+    assert_eq!((site.tick(), site.now), (vec!["first: REGISTER alice".to_owned()], Timestamp(5_000)));
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::sip::{Message, reason_of};
 
 use crate::machine::LyncPresence;
@@ -14,7 +14,7 @@ pub const ALICE: &str = "sip:alice@lab.example";
 
 pub struct Rig {
     pub pool: Pool,
-    pub now: Moment,
+    pub now: Timestamp,
     /// Requests without an answer, the oldest first.
     pub open: VecDeque<Message>,
     /// The last subscription.
@@ -142,7 +142,7 @@ impl Rig {
             watcher: Some("sip:lyncpin@lab.example".to_owned()),
             product: "Lyncpin/test".to_owned(),
         };
-        let now = Moment(1_000_000);
+        let now = Timestamp(1_000_000);
         let pool = Pool::new(settings);
         let open = VecDeque::new();
         let mut rig = Self { pool, now, open, subscription: None, memory: PoolMemory::default() };

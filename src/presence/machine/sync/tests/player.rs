@@ -21,7 +21,7 @@ use super::super::*;
 struct Play {
     sync: Sync,
     person: Person,
-    now: Moment,
+    now: Timestamp,
     published: LyncPresence,
     endpoint: EndpointStates,
     has_causes: bool,
@@ -138,7 +138,7 @@ pub fn play(script: &str) {
     let mut play = Play {
         sync: Sync::default(),
         person,
-        now: Moment(1_000_000),
+        now: Timestamp(1_000_000),
         published: LyncPresence::default(),
         endpoint: EndpointStates { call: None, is_present: true },
         has_causes: false,

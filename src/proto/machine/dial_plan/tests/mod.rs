@@ -4,7 +4,7 @@ mod model;
 
 use super::*;
 use crate::config::{CalledNumbers, ProgramNumbers};
-use crate::machine::directory::{Appearance, Directory};
+use crate::machine::directory::{Appearance, UserIndex};
 use crate::machine::number::{Numbers, Source, verbatim};
 
 pub(crate) const MUNICH: &str =
@@ -31,13 +31,13 @@ fn site(country: &str, area: &str, outside: &str) -> DialPlan {
 
 /// A site without users.
 struct Office {
-    directory: Directory,
+    user_index: UserIndex,
     plan: DialPlan,
 }
 
 impl Office {
     fn new(plan: DialPlan) -> Self {
-        Self { directory: Directory::default(), plan }
+        Self { user_index: UserIndex::default(), plan }
     }
 
     /// The same site, whose phone system reports called numbers in this form.
@@ -61,7 +61,7 @@ impl Office {
     }
 
     fn numbers(&self) -> Numbers<'_> {
-        Numbers { directory: &self.directory, plan: &self.plan, phone_context: "dialstring", link: "", system: None }
+        Numbers { user_index: &self.user_index, plan: &self.plan, phone_context: "dialstring", link: "", system: None }
     }
 
     fn uri(&self, reported: &str, origin: Origin) -> String {
@@ -412,7 +412,7 @@ fn an_extension_that_begins_like_an_emergency_number_is_dialled_only_if_it_is_li
     assert_eq!(munich.dialled("+49 89 123 1120"), "00891231120");
     assert_eq!(munich.dialled("1120"), "1120");
     let listed = Appearance::new("sip:eva@contoso.com", "tel:+49891230;ext=1120", "1120");
-    munich.directory = Directory::new([listed]).expect("a good entry");
+    munich.user_index = UserIndex::new([listed]).expect("a good entry");
     assert_eq!(munich.dialled("+49 89 123 1120"), "1120");
 }
 

@@ -3,7 +3,7 @@
 use super::*;
 
 fn contact(received: u64, unanswered_since: Option<u64>) -> Option<Contact> {
-    Some(Contact { received: Some(Moment(received)), unanswered_since: unanswered_since.map(Moment) })
+    Some(Contact { received: Some(Timestamp(received)), unanswered_since: unanswered_since.map(Timestamp) })
 }
 
 #[test]
@@ -58,10 +58,10 @@ fn a_refused_login_is_not_tried_again_early() {
 fn a_heartbeat_for_the_status_shows_silence_and_hastens_nothing() {
     let mut rig = Rig::up();
     let before = (rig.link.contact(), rig.link.deadline());
-    let sent = [12_499, 12_500, 12_501].map(|at| rig.link.ping_if_idle(Moment(at)));
+    let sent = [12_499, 12_500, 12_501].map(|at| rig.link.ping_if_idle(Timestamp(at)));
     assert_eq!(sent, [None, Some(Effect::LinkRequest(LinkRequest::QueryStatus)), None]);
-    assert_eq!([14_299, 14_300].map(|at| rig.link.is_overdue(Moment(at))), [false, true]);
+    assert_eq!([14_299, 14_300].map(|at| rig.link.is_overdue(Timestamp(at))), [false, true]);
     assert_eq!((rig.link.contact(), rig.link.deadline()), before);
     rig.received(Received::Noise);
-    assert!(!rig.link.is_overdue(Moment(14_300)));
+    assert!(!rig.link.is_overdue(Timestamp(14_300)));
 }

@@ -19,12 +19,12 @@ const TIMING: LinkTiming = LinkTiming {
 
 struct Rig {
     link: Link,
-    now: Moment,
+    now: Timestamp,
 }
 
 impl Rig {
     fn new() -> Self {
-        Self { link: Link::new(TIMING), now: Moment(10_000) }
+        Self { link: Link::new(TIMING), now: Timestamp(10_000) }
     }
 
     fn step(&mut self, input: Input) -> Vec<Effect> {
@@ -301,10 +301,10 @@ fn the_back_off_doubles_up_to_its_cap() {
 fn jitter_takes_up_to_half_of_the_back_off_away() {
     for (random, waited) in [(0, 50), (500, 75), (1000, 100)] {
         let mut link = Link::new(TIMING);
-        link.step(Input::Start, Moment(0), Jitter::NONE);
+        link.step(Input::Start, Timestamp(0), Jitter::NONE);
         let closed = Input::Closed { generation: 1, reason: DownReason::ClosedByPbx };
-        link.step(closed, Moment(0), Jitter::from_random(random));
-        assert_eq!(link.next_try(), Some(Moment(waited)));
+        link.step(closed, Timestamp(0), Jitter::from_random(random));
+        assert_eq!(link.next_try(), Some(Timestamp(waited)));
     }
 }
 

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use super::super::{Check, Ledger, LegReport, Observer, PhoneTracker, CallBackDecision};
 use crate::csta::{ConnectionId, ConnectionListItem, DeviceRef, EventBody, LocalState, RedirectionRef};
-use crate::id::Moment;
+use crate::id::Timestamp;
 use crate::machine::call_journal::{CallEvent, Journal, PhoneCall, Stage};
 use crate::machine::dial_plan::DialPlan;
 use crate::machine::dial_plan::tests::{MUNICH, plan};
-use crate::machine::directory::{Appearance, Directory};
+use crate::machine::directory::{Appearance, UserIndex};
 use crate::machine::number::Numbers;
 
 pub const PHONES: [&str; 4] = ["5101", "5102", "5103", "5104"];
@@ -19,11 +19,11 @@ pub fn line(phone: &str) -> String {
 
 /// Each phone's user has the phone's name.
 pub struct Site {
-    directory: Directory,
+    user_index: UserIndex,
     plan: DialPlan,
     trackers: BTreeMap<(u64, String), PhoneTracker>,
     serial: u64,
-    pub now: Moment,
+    pub now: Timestamp,
     pub lost: Vec<Observer>,
     pub journals: BTreeMap<u64, Journal>,
     pub events: Vec<CallEvent>,
@@ -35,11 +35,11 @@ impl Site {
     pub fn new() -> Self {
         let users = PHONES.map(|phone| Appearance::new(format!("sip:u{phone}@contoso.com"), line(phone), phone));
         Self {
-            directory: Directory::new(users).unwrap(),
+            user_index: UserIndex::new(users).unwrap(),
             plan: plan(MUNICH),
             trackers: BTreeMap::new(),
             serial: 0,
-            now: Moment(10_000),
+            now: Timestamp(10_000),
             lost: Vec::new(),
             journals: BTreeMap::new(),
             events: Vec::new(),
@@ -52,9 +52,9 @@ impl Site {
     }
 
     /// Each report is written twice, as after a commit with an unknown result.
-    pub fn at_tracker(&mut self, node: u64, phone: &str, act: impl FnOnce(&mut PhoneTracker, Numbers<'_>, Moment)) {
+    pub fn at_tracker(&mut self, node: u64, phone: &str, act: impl FnOnce(&mut PhoneTracker, Numbers<'_>, Timestamp)) {
         let numbers =
-            Numbers { directory: &self.directory, plan: &self.plan, phone_context: "x", link: "", system: None };
+            Numbers { user_index: &self.user_index, plan: &self.plan, phone_context: "x", link: "", system: None };
         let tracker = self.trackers.entry((node, phone.to_owned())).or_insert_with(|| PhoneTracker::new(phone));
         act(tracker, numbers, self.now);
         let legs = tracker.take_changes(&mut self.serial);
@@ -88,7 +88,7 @@ impl Site {
         }
         for key in due {
             let check =
-                Check { key, at: self.now, lost: self.lost.clone(), searched_until: Moment(self.now.0 - 5_000) };
+                Check { key, at: self.now, lost: self.lost.clone(), searched_until: Timestamp(self.now.0 - 5_000) };
             self.commit(|ledger| ledger.check(&check));
         }
     }

@@ -38,7 +38,7 @@ use self::settings::Reading;
 pub use self::settings::outdate_message_lamp;
 use super::{Context, MONITORS_MAX, Session};
 use crate::csta::{CallInSnapshot, Failure, Features, MonitorObject, Outcome, Service};
-use crate::id::Moment;
+use crate::id::Timestamp;
 use crate::machine::call::Calls;
 use crate::machine::effect::{Effect, Note};
 use crate::machine::reconcile::catch_up;
@@ -88,7 +88,7 @@ pub struct Pbx {
     stopping: Option<RequestId>,
     /// Request another snapshot after the pending one.
     pub(super) again: bool,
-    retry_at: Option<Moment>,
+    retry_at: Option<Timestamp>,
     /// Refusals of a busy PBX, and unanswered monitors, since the last snapshot that showed all calls.
     busy_refusals: u8,
     /// The present synchronisation has granted the client's first monitor.
@@ -127,7 +127,7 @@ enum View {
     #[default]
     Unknown,
     Down {
-        since: Moment,
+        since: Timestamp,
     },
     Up,
     Syncing(Sync),
@@ -162,7 +162,7 @@ const UNRECORDED_IDS_START: u64 = 1 << 63;
 impl Pbx {
     /// Id of a service that does not change the record, so that it needs no write: one of the session's own, or a
     /// query of the client. The id contains the time: a late answer from before a restart does not match.
-    pub(super) fn next_request_id(&mut self, now: Moment) -> RequestId {
+    pub(super) fn next_request_id(&mut self, now: Timestamp) -> RequestId {
         self.last_request_id = (self.last_request_id + 1).max(UNRECORDED_IDS_START | (now.0 << 8));
         RequestId(self.last_request_id)
     }
@@ -176,7 +176,7 @@ impl Pbx {
         self.is_down() && !self.is_link_back && !self.is_move_expected
     }
 
-    pub(super) fn is_down_longer_than(&self, ms: u64, now: Moment) -> bool {
+    pub(super) fn is_down_longer_than(&self, ms: u64, now: Timestamp) -> bool {
         matches!(self.view, View::Down { since } if since.after_ms(ms) <= now)
     }
 
@@ -214,7 +214,7 @@ impl Pbx {
         }
     }
 
-    pub(super) fn deadline(&self) -> Option<Moment> {
+    pub(super) fn deadline(&self) -> Option<Timestamp> {
         match self.reading {
             Reading::Due(due) => Some(due.min(self.retry_at.unwrap_or(due))),
             _ => self.retry_at,
@@ -222,7 +222,7 @@ impl Pbx {
     }
 
     /// When to repeat a monitor or a snapshot that has failed. `None`: the PBX did not answer.
-    fn retry_after(&mut self, answer: Option<&Outcome>, now: Moment) -> Moment {
+    fn retry_after(&mut self, answer: Option<&Outcome>, now: Timestamp) -> Timestamp {
         match answer {
             Some(Outcome::Failed(failure)) if failure.means_busy() => {
                 self.busy_refusals = self.busy_refusals.saturating_add(1);
@@ -234,7 +234,7 @@ impl Pbx {
     }
 
     /// Requests the next snapshot at this time at the latest.
-    pub(super) fn request_snapshot_by(&mut self, at: Moment) {
+    pub(super) fn request_snapshot_by(&mut self, at: Timestamp) {
         self.retry_at = Some(at.min(self.retry_at.unwrap_or(at)));
     }
 }
@@ -259,7 +259,7 @@ impl Session {
             && since.after_ms(TURN_TIMEOUT_MS) > cx.now
             && self.pbx.retry_at.is_some()
         {
-            self.pbx.retry_at = Some(cx.now.after_ms(cx.rules.out_of_service_after_ms));
+            self.pbx.retry_at = Some(cx.now.after_ms(cx.config.out_of_service_after_ms));
         }
     }
 
@@ -298,7 +298,7 @@ impl Session {
         self.fail_pending(cx, effects);
 
         // If the link is still down at this time, the client is sent OutOfService.
-        let report_at = cx.now.after_ms(cx.rules.out_of_service_after_ms);
+        let report_at = cx.now.after_ms(cx.config.out_of_service_after_ms);
         self.pbx.retry_at = if self.is_out_of_service { None } else { Some(report_at) };
         self.serve_waiting(cx, effects);
         self.pump(cx, effects);
@@ -336,14 +336,14 @@ impl Session {
         let was_unregistered = std::mem::take(&mut self.is_unregistered);
         self.is_out_of_service |= was_unregistered && !self.monitors.is_empty();
 
-        let object = MonitorObject::Device(cx.rules.device_id(&self.appearance));
+        let object = MonitorObject::Device(cx.config.device_id(&self.appearance));
         let request_id = self.invoke(cx, Service::MonitorStart { object, line: None }, effects);
         self.pbx.view = View::Syncing(Sync::Monitor(request_id));
         self.pbx.has_snapshot = false;
     }
 
     fn request_snapshot(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
-        let request_id = self.invoke(cx, Service::SnapshotDevice { device: cx.rules.device_id(&self.appearance) }, effects);
+        let request_id = self.invoke(cx, Service::SnapshotDevice { device: cx.config.device_id(&self.appearance) }, effects);
         self.pbx.view = View::Syncing(Sync::Snapshot(request_id));
         self.pbx.has_snapshot = false;
         self.pbx.begun.clear();
@@ -353,7 +353,7 @@ impl Session {
 
     fn invoke(&mut self, cx: Context<'_>, service: Service, effects: &mut Vec<Effect>) -> RequestId {
         let request_id = self.pbx.next_request_id(cx.now);
-        effects.push(Effect::Invoke { request_id, service, deadline: cx.now.after_ms(cx.rules.request_timeout_ms) });
+        effects.push(Effect::Invoke { request_id, service, deadline: cx.now.after_ms(cx.config.request_timeout_ms) });
         request_id
     }
 
@@ -536,7 +536,7 @@ impl Session {
 
     /// Queues the first events of a new monitor. They follow the answer with its cross-reference id.
     pub(super) fn monitor_granted(&mut self, cx: Context<'_>, xref: &str, effects: &mut Vec<Effect>) {
-        if cx.rules.switches(&self.dialog.user_agent).catch_up_events {
+        if cx.config.switches(&self.dialog.user_agent).catch_up_events {
             for event in catch_up(&self.line, &Calls::default(), &self.calls.clone()) {
                 self.enqueue_for(xref, event, effects);
             }
@@ -558,7 +558,7 @@ impl Session {
         self.pbx.retry_at = None;
         match self.pbx.view {
             View::Down { since } if self.pbx.is_move_expected && cx.now < since.after_ms(TURN_TIMEOUT_MS) => {
-                self.pbx.retry_at = Some(cx.now.after_ms(cx.rules.out_of_service_after_ms));
+                self.pbx.retry_at = Some(cx.now.after_ms(cx.config.out_of_service_after_ms));
             }
             View::Down { .. } => self.out_of_service(cx, effects),
             View::Up if self.pbx.is_monitored() => self.request_snapshot(cx, effects),

@@ -44,7 +44,7 @@ impl Session {
         let answered = self.pbx.placed.iter().filter(|(call, _)| calls.contains(call));
         let unanswered = self.pending_commands.iter().filter_map(|pending| pending.number());
         Names {
-            numbers: cx.rules.numbers(&self.link),
+            numbers: cx.config.numbers(&self.link),
             line: &self.line,
             own_device: self.appearance.device_in_partition(),
             calls: calls.iter().filter_map(|call| self.calls.0.get(call)).collect(),
@@ -135,7 +135,7 @@ impl<'s> Names<'s> {
             self.text(text, usual);
             return;
         }
-        let is_listed = numbers.directory.device_of_number(&numbers.shown_from(text, usual), numbers.system).is_some();
+        let is_listed = numbers.user_index.device_of_number(&numbers.shown_from(text, usual), numbers.system).is_some();
         self.text(text, if is_listed { usual } else { Origin::Unknown });
     }
 
@@ -227,7 +227,7 @@ mod tests {
     use crate::csta::{ConnectionId, LocalState, RedirectionRef};
     use crate::machine::call::Calls;
     use crate::machine::dial_plan::tests::{MUNICH, plan};
-    use crate::machine::directory::Directory;
+    use crate::machine::directory::UserIndex;
 
     const LINE: &str = "tel:+49891235101";
 
@@ -250,8 +250,8 @@ mod tests {
 
     /// The other parties of the call after these events at 5101 in Munich. Only the calls pass from event to event.
     fn parties(placed: &[&str], events: impl IntoIterator<Item = EventBody>) -> Vec<String> {
-        let (directory, plan) = (Directory::default(), plan(MUNICH));
-        let numbers = Numbers { directory: &directory, plan: &plan, phone_context: "x", link: "", system: None };
+        let (user_index, plan) = (UserIndex::default(), plan(MUNICH));
+        let numbers = Numbers { user_index: &user_index, plan: &plan, phone_context: "x", link: "", system: None };
         let mut view = Calls::default();
         for mut event in events {
             let (calls, placed) = (view.0.values().collect(), placed.to_vec());

@@ -4,7 +4,7 @@
 use super::super::{Context, Session};
 use super::BUSY_RETRY;
 use crate::csta::{DeviceRef, Event, EventBody, FORWARDING_TYPES, Outcome, Service};
-use crate::id::Moment;
+use crate::id::Timestamp;
 use crate::machine::dial_plan::Origin;
 use crate::machine::effect::Effect;
 use crate::machine::service_request::RequestId;
@@ -24,7 +24,7 @@ const SPREAD_MS: u64 = 50_000;
 pub(super) enum Reading {
     #[default]
     Idle,
-    Due(Moment),
+    Due(Timestamp),
     DoNotDisturb(RequestId),
     Forwarding(RequestId),
     MessageLamp(RequestId),
@@ -46,7 +46,7 @@ impl Session {
         }
     }
 
-    pub(super) fn plan_reading(&mut self, now: Moment) {
+    pub(super) fn plan_reading(&mut self, now: Timestamp) {
         let had_gap = std::mem::take(&mut self.pbx.may_lack_settings) || self.is_out_of_service;
         let is_resumed = std::mem::take(&mut self.pbx.is_resumed);
         let has_monitor = !self.monitors.is_empty();
@@ -72,7 +72,7 @@ impl Session {
         if !self.pbx.is_monitored() {
             self.pbx.reading = Reading::Idle;
         } else if self.pbx.offers("getDoNotDisturb") {
-            let service = Service::GetDoNotDisturb { device: cx.rules.device_id(&self.appearance) };
+            let service = Service::GetDoNotDisturb { device: cx.config.device_id(&self.appearance) };
             self.pbx.reading = Reading::DoNotDisturb(self.invoke(cx, service, effects));
         } else {
             self.read_forwarding(cx, effects);
@@ -81,7 +81,7 @@ impl Session {
 
     fn read_forwarding(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
         if self.pbx.offers("getForwarding") {
-            let service = Service::GetForwarding { device: cx.rules.device_id(&self.appearance) };
+            let service = Service::GetForwarding { device: cx.config.device_id(&self.appearance) };
             self.pbx.reading = Reading::Forwarding(self.invoke(cx, service, effects));
         } else {
             self.read_message_lamp(cx, effects);
@@ -90,7 +90,7 @@ impl Session {
 
     fn read_message_lamp(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
         if self.pbx.has_outdated_lamp {
-            let service = Service::GetMessageWaitingIndicator { device: cx.rules.device_id(&self.appearance) };
+            let service = Service::GetMessageWaitingIndicator { device: cx.config.device_id(&self.appearance) };
             self.pbx.reading = Reading::MessageLamp(self.invoke(cx, service, effects));
         } else {
             self.end_reading();
@@ -105,7 +105,7 @@ impl Session {
 
     /// The event that the client has missed, if the answer differs from what it was last sent.
     fn change_in(&self, cx: Context<'_>, answer: &Outcome) -> Option<EventBody> {
-        let device = DeviceRef::Device(cx.rules.device_id(&self.appearance));
+        let device = DeviceRef::Device(cx.config.device_id(&self.appearance));
         match answer {
             &Outcome::GetDoNotDisturb { on } if on != self.is_do_not_disturb => {
                 Some(EventBody::DoNotDisturb { device, on })
@@ -144,7 +144,7 @@ impl Session {
         }
     }
 
-    fn retry_reading(&mut self, now: Moment) {
+    fn retry_reading(&mut self, now: Timestamp) {
         self.pbx.failed_readings = self.pbx.failed_readings.saturating_add(1);
         let delay_ms = BUSY_RETRY.delay_ms(self.pbx.failed_readings.into());
         self.pbx.reading = Reading::Due(now.after_ms(delay_ms));

@@ -48,7 +48,7 @@ impl Session {
     /// MakeCall whose answer was lost. Without SnapshotCall, nothing can be verified: the client keeps its view,
     /// perhaps with a ghost call, until the next event. Events received in the meantime are reported afterwards.
     pub(super) fn request_known_calls(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
-        let device = cx.rules.device_id(&self.appearance);
+        let device = cx.config.device_id(&self.appearance);
         let mut existing = Vec::new();
         for (id, call) in &self.calls.0 {
             let connection = ConnectionId::new(self.native_call(id), device.clone());
@@ -249,7 +249,7 @@ impl Session {
         self.keep_known_ends(&mut snapshot);
         self.hide_unanswered(&mut snapshot);
 
-        if std::mem::take(&mut self.pbx.is_first_sync) && !cx.rules.switches(&self.dialog.user_agent).catch_up_events {
+        if std::mem::take(&mut self.pbx.is_first_sync) && !cx.config.switches(&self.dialog.user_agent).catch_up_events {
             self.calls = snapshot.clone();
             self.reported_calls = snapshot;
         } else {
