@@ -317,7 +317,7 @@ impl fmt::Display for RunResult {
 mod tests {
     use super::*;
     use crate::check::golden::Golden;
-    use crate::history::FaultTurn;
+    use crate::history::FaultChange;
 
     /// 1,200 operations in 3 s, a kill, a takeover, and agreement of all views.
     fn enough() -> Golden {
@@ -382,7 +382,7 @@ mod tests {
         lost.run.lost = 1;
         assert_reason(lost, "lost");
         let mut toothless = enough().history();
-        toothless.entries.retain(|e| !matches!(&e.kind, EntryKind::Fault { turn: FaultTurn::Bit(_), .. }));
+        toothless.entries.retain(|e| !matches!(&e.kind, EntryKind::Fault { change: FaultChange::Bit(_), .. }));
         assert_reason(toothless, "did anything");
         let mut unmoved = enough().history();
         unmoved.entries.retain(|e| !matches!(&e.kind, EntryKind::PbxRequest(request) if request.node == 2));

@@ -140,7 +140,7 @@ pub trait Driver: Send {
 
     /// Marks a standby monitor: no session of this node uses it, so another node may serve its phone.
     /// The driver must change nothing because of it.
-    fn set_lookout(&mut self, _xref: &str, _is_standby: bool) {}
+    fn set_standby(&mut self, _xref: &str, _is_standby: bool) {}
 
     /// The phone system has further servers, so a session can repeat a call there that does not reach its phone here.
     fn expect_other_servers(&mut self) {}

@@ -25,13 +25,13 @@ const NO_BACKEND_MS: u64 = 2_000;
 pub struct Balancer {
     address: SocketAddr,
     nodes: Arc<[Backend]>,
-    turn: Arc<Turn>,
+    round_robin: Arc<RoundRobin>,
     tasks: Vec<JoinHandle<()>>,
 }
 
 /// Which node the next connection tries first.
 #[derive(Default)]
-struct Turn {
+struct RoundRobin {
     next: AtomicUsize,
     /// Always the first one, instead of one after the other.
     is_over: AtomicBool,
@@ -55,9 +55,9 @@ impl Balancer {
         let backend = |address| Backend { address, is_well: watch::Sender::new(false) };
         let nodes: Arc<[Backend]> = nodes.into_iter().map(backend).collect();
         let mut tasks: Vec<_> = (0..nodes.len()).map(|nth| spawn_task(check_health(nodes.clone(), nth))).collect();
-        let turn = Arc::new(Turn::default());
+        let turn = Arc::new(RoundRobin::default());
         tasks.push(spawn_task(accept(listener, nodes.clone(), turn.clone())));
-        Ok(Self { address, nodes, turn, tasks })
+        Ok(Self { address, nodes, round_robin: turn, tasks })
     }
 
     pub fn address(&self) -> SocketAddr {
@@ -66,7 +66,7 @@ impl Balancer {
 
     /// From now on, connections go to the first healthy node, instead of to all of them alternately.
     pub fn prefer_the_first(&self) {
-        self.turn.is_over.store(true, Ordering::Relaxed);
+        self.round_robin.is_over.store(true, Ordering::Relaxed);
     }
 
     /// Whether each node serves, in the order given.
@@ -115,13 +115,13 @@ async fn send_request(address: SocketAddr, user: &str) -> io::Result<bool> {
     Ok(&answer == b"SIP/2.0 200 ")
 }
 
-async fn accept(listener: TcpListener, nodes: Arc<[Backend]>, turn: Arc<Turn>) {
+async fn accept(listener: TcpListener, nodes: Arc<[Backend]>, turn: Arc<RoundRobin>) {
     while let Ok((client, _)) = listener.accept().await {
         spawn_task(run_connection(client, nodes.clone(), turn.clone()));
     }
 }
 
-async fn run_connection(mut client: TcpStream, nodes: Arc<[Backend]>, turn: Arc<Turn>) {
+async fn run_connection(mut client: TcpStream, nodes: Arc<[Backend]>, turn: Arc<RoundRobin>) {
     let started_at = tokio::time::Instant::now();
     while started_at.elapsed() < Duration::from_millis(NO_BACKEND_MS) {
         let first = match turn.is_over.load(Ordering::Relaxed) {

@@ -6,12 +6,12 @@ use tokio::time::Instant;
 
 /// Watches how much work is left, such as the sessions of a node that drains.
 #[derive(Debug)]
-pub struct Countdown {
+pub struct StallTimer {
     left: usize,
     fell_at: Instant,
 }
 
-impl Countdown {
+impl StallTimer {
     pub fn begin() -> Self {
         Self { left: 0, fell_at: Instant::now() }
     }
@@ -35,11 +35,11 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn only_less_work_is_progress() {
-        let mut countdown = Countdown::begin();
+        let mut stall_timer = StallTimer::begin();
         for (left, stalled_s) in [(9, 100), (8, 0), (8, 100), (20, 200), (19, 0), (0, 0), (0, 100)] {
             tokio::time::advance(Duration::from_secs(100)).await;
-            countdown.observe(left);
-            assert_eq!(countdown.stalled_for().as_secs(), stalled_s, "{left}");
+            stall_timer.observe(left);
+            assert_eq!(stall_timer.stalled_for().as_secs(), stalled_s, "{left}");
         }
     }
 }

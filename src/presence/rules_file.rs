@@ -20,7 +20,7 @@ const KEY: &str = "presence.rules";
 type Stamp = Option<files::Stamp>;
 
 /// Rules that were read, their text, and warnings.
-struct Good {
+struct LoadedRules {
     rules: Rules,
     text: String,
     warnings: Vec<Diagnostic>,
@@ -52,7 +52,7 @@ pub fn check(config: &Presence) -> Vec<Diagnostic> {
     }
 }
 
-fn load(path: &Path) -> Result<Good, Vec<Diagnostic>> {
+fn load(path: &Path) -> Result<LoadedRules, Vec<Diagnostic>> {
     let of_file = |diagnostic: Diagnostic| Diagnostic { file: Some(path.display().to_string()), ..diagnostic };
     let whole = |rule, reason: String, hint: &str| {
         let diagnostic = Diagnostic::fault(rule, KEY).value(format!("{:?}", path.display().to_string()));
@@ -73,7 +73,7 @@ fn load(path: &Path) -> Result<Good, Vec<Diagnostic>> {
         return Err(diagnostics.map(|diagnostic| of_file(diagnostic.at(Some(line)))).collect());
     }
     match read(&text) {
-        Ok((rules, warnings)) => Ok(Good { rules, text, warnings: warnings.into_iter().map(of_file).collect() }),
+        Ok((rules, warnings)) => Ok(LoadedRules { rules, text, warnings: warnings.into_iter().map(of_file).collect() }),
         Err(diagnostics) => Err(diagnostics.into_iter().map(of_file).collect()),
     }
 }
@@ -164,7 +164,7 @@ impl RulesFile {
         let Some(path) = &self.path else { return };
         seen.read = now;
         match load(path) {
-            Ok(Good { rules, text, warnings }) => {
+            Ok(LoadedRules { rules, text, warnings }) => {
                 for warning in &warnings {
                     tracing::warn!("{warning}");
                 }

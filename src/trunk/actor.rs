@@ -19,7 +19,7 @@ use lyncpin_proto::sip::Message;
 use tracing::{debug, error, info};
 
 use super::Trunk;
-use super::connections::Requester;
+use super::connections::RequestingCall;
 use super::desk_calls::DeskCalls;
 use super::in_flight::{InFlight, Loss};
 use super::load::Counted;
@@ -218,7 +218,7 @@ impl CallActor {
                 Effect::Request(outgoing) => {
                     let flow = self.in_flight.add(&outgoing);
                     let server = self.call.server_of(&outgoing.message);
-                    self.trunk.request(outgoing, Some(Requester { actor: ctx.address().recipient(), flow, server }));
+                    self.trunk.request(outgoing, Some(RequestingCall { actor: ctx.address().recipient(), flow, server }));
                 }
                 Effect::Respond { peer, flow, message } => self.trunk.respond(&peer, flow, &message),
                 Effect::Tried { peer, is_good } => self.trunk.tried(&peer, is_good),

@@ -34,11 +34,11 @@ pub(super) const NOWHERE: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::UNSP
 pub(super) struct Waiting {
     pub message: Box<Message>,
     /// `None`: a response, or a request outside a call.
-    pub call: Option<Requester>,
+    pub call: Option<RequestingCall>,
 }
 
 /// The call that sends a request.
-pub(super) struct Requester {
+pub(super) struct RequestingCall {
     /// Informed if the request cannot be sent.
     pub actor: Recipient<Undeliverable>,
     pub flow: WrittenTo,

@@ -23,7 +23,7 @@ use tracing::{debug, warn};
 
 use super::Trunk;
 use super::addresses::{is_name_of, own_address, permitted, whose};
-use super::connections::{NOWHERE, Requester, Sending, Target, Waiting};
+use super::connections::{NOWHERE, RequestingCall, Sending, Target, Waiting};
 use super::machine::Outgoing;
 use super::routing::call_id;
 
@@ -102,7 +102,7 @@ impl Trunk {
         }
     }
 
-    pub(super) fn request(self: &Arc<Self>, outgoing: Outgoing, call: Option<Requester>) {
+    pub(super) fn request(self: &Arc<Self>, outgoing: Outgoing, call: Option<RequestingCall>) {
         let waiting = Waiting { message: Box::new(outgoing.message), call };
         match self.options.config.peer(&outgoing.peer) {
             Some(peer) => self.send(peer, permitted(peer, &outgoing.hop), waiting),

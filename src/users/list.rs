@@ -50,7 +50,7 @@ pub struct UserList {
     /// Locked while the list is merged, and while an import is written.
     pub(super) building: tokio::sync::Mutex<()>,
     /// Locked while a batch of [`Self::edit_many`] is written.
-    batch_turn: tokio::sync::Mutex<()>,
+    batch_lock: tokio::sync::Mutex<()>,
     /// The users of each record in the list in use. Empty: the list has the users of this node's file only.
     pub(super) index: Mutex<Index>,
     pub(super) compared: Compared,
@@ -150,7 +150,7 @@ impl UserList {
             local_file: Mutex::new(file),
             in_use: ArcSwap::from_pointee(nothing),
             building: Default::default(),
-            batch_turn: Default::default(),
+            batch_lock: Default::default(),
             index: Default::default(),
             compared: Default::default(),
             file_changed: Notify::new(),
@@ -261,7 +261,7 @@ impl UserList {
     ) -> Result<(), UserRefused> {
         let batches_at_once = if self.is_shared { 1 } else { SINGLE_NODE_BATCHES };
         for some in keys.chunks(batch * batches_at_once) {
-            let _turn = self.batch_turn.lock().await;
+            let _guard = self.batch_lock.lock().await;
             let mut writing = Vec::new();
             for keys in some.chunks(batch) {
                 writing.push(self.records.edit_all(keys, |key, value| Ok::<_, UserRefused>(decide(key, value))));

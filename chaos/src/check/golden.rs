@@ -3,7 +3,7 @@
 use super::Checked;
 use crate::fault::Kind;
 use crate::history::{
-    PbxRequest, By, Difference, Done, Entry, FaultTurn, History, Message, OPERATOR, Operation, Phase, Run, StoreOp,
+    PbxRequest, By, Difference, Done, Entry, FaultChange, History, Message, OPERATOR, Operation, Phase, Run, StoreOp,
     StoreResult, EntryKind,
 };
 
@@ -70,11 +70,11 @@ impl Golden {
     pub fn fault(mut self, name: Kind, nodes: &[u32]) -> Self {
         self.faults += 1;
         let (fault, nodes) = (self.faults, nodes.to_vec());
-        self.add(EntryKind::Fault { fault, name, nodes: nodes.clone(), turn: FaultTurn::Began }).add(EntryKind::Fault {
+        self.add(EntryKind::Fault { fault, name, nodes: nodes.clone(), change: FaultChange::Began }).add(EntryKind::Fault {
             fault,
             name,
             nodes,
-            turn: FaultTurn::Bit("seen".to_owned()),
+            change: FaultChange::Bit("seen".to_owned()),
         })
     }
 
@@ -83,7 +83,7 @@ impl Golden {
     }
 
     pub fn healed(self, fault: u32) -> Self {
-        self.add(EntryKind::Fault { fault, name: Kind::Kill, nodes: Vec::new(), turn: FaultTurn::Healed })
+        self.add(EntryKind::Fault { fault, name: Kind::Kill, nodes: Vec::new(), change: FaultChange::Healed })
     }
 
     pub fn notice(self, fault: u32, node: u32, shown: bool) -> Self {

@@ -69,7 +69,7 @@ mod tests {
     use super::check;
     use crate::check::golden::{Golden, broken, holds};
     use crate::fault::Kind;
-    use crate::history::{Done, ProcessTurn, EntryKind};
+    use crate::history::{Done, ProcessChange, EntryKind};
 
     fn slow() -> Golden {
         Golden::default().pbx_asked((1, 1), "10001").fault(Kind::DisksSlow, &[1, 2, 3]).wait_ms(9_000)
@@ -85,7 +85,7 @@ mod tests {
         let crawling = Golden::default().fault(Kind::DisksCrawl, &[1, 2, 3]).wait_ms(9_000);
         broken(check, &crawling.healed(1), "no call was made");
         broken(check, &served().pbx_asked((2, 1), "10001"), "user 10001 was taken over");
-        let exit = EntryKind::Process { node: 2, incarnation: 1, turn: ProcessTurn::Ended };
+        let exit = EntryKind::Process { node: 2, incarnation: 1, change: ProcessChange::Ended };
         broken(check, &served().add(exit), "node 2 has exited");
     }
 }

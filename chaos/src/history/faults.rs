@@ -1,6 +1,6 @@
 //! The faults of a run, assembled from the entries of its history.
 
-use super::{FaultTurn, History, EntryKind};
+use super::{FaultChange, History, EntryKind};
 use crate::fault::Kind;
 
 impl History {
@@ -8,10 +8,10 @@ impl History {
     pub(crate) fn faults(&self) -> Vec<FaultSeen> {
         let mut seen: Vec<FaultSeen> = Vec::new();
         for entry in &self.entries {
-            let EntryKind::Fault { fault, name, nodes, turn } = &entry.kind else { continue };
+            let EntryKind::Fault { fault, name, nodes, change } = &entry.kind else { continue };
             let known = seen.iter_mut().find(|known| known.fault == *fault);
-            match (turn, known) {
-                (FaultTurn::Began, None) => seen.push(FaultSeen {
+            match (change, known) {
+                (FaultChange::Began, None) => seen.push(FaultSeen {
                     fault: *fault,
                     kind: *name,
                     nodes: nodes.clone(),
@@ -19,8 +19,8 @@ impl History {
                     proof: None,
                     healed_us: None,
                 }),
-                (FaultTurn::Bit(proof), Some(known)) => known.proof = Some(proof.clone()),
-                (FaultTurn::Healed, Some(known)) => known.healed_us = Some(entry.at_us),
+                (FaultChange::Bit(proof), Some(known)) => known.proof = Some(proof.clone()),
+                (FaultChange::Healed, Some(known)) => known.healed_us = Some(entry.at_us),
                 _ => {}
             }
         }

@@ -116,7 +116,8 @@ pub enum EntryKind {
         node: u32,
         #[serde(rename = "life")]
         incarnation: u32,
-        turn: ProcessTurn,
+        #[serde(rename = "turn")]
+        change: ProcessChange,
     },
     /// A node has started or stopped answering OPTIONS with 200.
     Health {
@@ -127,7 +128,8 @@ pub enum EntryKind {
         fault: u32,
         name: Kind,
         nodes: Vec<u32>,
-        turn: FaultTurn,
+        #[serde(rename = "turn")]
+        change: FaultChange,
     },
     /// The fault, or its end, was visible from outside at this node.
     Notice {
@@ -271,7 +273,7 @@ pub enum Phase {
 /// The start or the exit of a process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum ProcessTurn {
+pub enum ProcessChange {
     Started,
     Ended,
 }
@@ -279,7 +281,7 @@ pub enum ProcessTurn {
 /// The progress of one injected fault.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum FaultTurn {
+pub enum FaultChange {
     Began,
     /// The fault is proven to have taken effect. The text is the proof.
     Bit(String),

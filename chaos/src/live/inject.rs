@@ -22,7 +22,7 @@ use super::{
     LiveError, alone, config, damage, hostile, link_faults, name_servers, network, pbx_faults, presence_faults, shell,
 };
 use crate::fault::Kind;
-use crate::history::{FaultTurn, EntryKind};
+use crate::history::{FaultChange, EntryKind};
 use crate::random::Rng;
 
 /// Time limit of a planned stop.
@@ -76,7 +76,7 @@ impl Injection {
             let to = if kind == Kind::RollBack { Version::Previous } else { Version::Own };
             nodes.extend(upgrade::next(site, to));
         }
-        site.recorder.add(EntryKind::Fault { fault, name: kind, nodes: nodes.clone(), turn: FaultTurn::Began });
+        site.recorder.add(EntryKind::Fault { fault, name: kind, nodes: nodes.clone(), change: FaultChange::Began });
         let next_kill_us = site.recorder.now_us() + 700_000;
         let (undo, proof, has_bitten, storm) = (Undo::Nothing, Proof::NotNeeded, false, Storm::default());
         let mut injection =
@@ -91,7 +91,7 @@ impl Injection {
     fn bit(&mut self, site: &Site, proof: String) {
         if !std::mem::replace(&mut self.has_bitten, true) {
             let (fault, name, nodes) = (self.fault, self.kind, self.nodes.clone());
-            site.recorder.add(EntryKind::Fault { fault, name, nodes, turn: FaultTurn::Bit(proof) });
+            site.recorder.add(EntryKind::Fault { fault, name, nodes, change: FaultChange::Bit(proof) });
         }
     }
 
@@ -421,7 +421,7 @@ impl Injection {
             return Ok(());
         }
         let (fault, name, nodes) = (self.fault, self.kind, self.nodes.clone());
-        site.recorder.add(EntryKind::Fault { fault, name, nodes, turn: FaultTurn::Healed });
+        site.recorder.add(EntryKind::Fault { fault, name, nodes, change: FaultChange::Healed });
         Ok(())
     }
 }

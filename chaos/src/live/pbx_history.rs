@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Instant;
 
-use lyncpin_lab::pbx::{Did, Entry, Occurrence, PbxLab, Reply, Request, SessionTurn};
+use lyncpin_lab::pbx::{Did, Entry, Occurrence, PbxLab, Reply, Request, SessionChange};
 
 use super::recorder::Recorder;
 use crate::history::{PbxRequest, WATCHED_PREFIX, WatchedSeen, EntryKind};
@@ -76,7 +76,7 @@ impl PbxHistory {
         let at_us = self.recorder.at_us(self.pbx_began) + entry.ms * 1000;
         match entry.kind {
             Occurrence::Session {
-                link, peer: Some(peer), turn: SessionTurn::Started | SessionTurn::Resumed, ..
+                link, peer: Some(peer), change: SessionChange::Started | SessionChange::Resumed, ..
             } => {
                 self.seen.sessions += 1;
                 self.incarnations.insert(peer, incarnation(node_of(&link)));

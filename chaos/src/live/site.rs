@@ -28,7 +28,7 @@ use super::process::{Process, Products, Version, Voter, ended_how};
 use super::recorder::Recorder;
 use super::watched::{self, WatchedLab};
 use super::{LiveError, browser, name_servers, preload, shell};
-use crate::history::{ProcessTurn, EntryKind};
+use crate::history::{ProcessChange, EntryKind};
 use crate::trunk::TrunkLab;
 
 const SERVES_WITHIN_S: u64 = 40;
@@ -280,7 +280,7 @@ impl Site {
         let process = self.node(node)?;
         process.start()?;
         let incarnation = process.starts;
-        self.recorder.add(EntryKind::Process { node, incarnation, turn: ProcessTurn::Started });
+        self.recorder.add(EntryKind::Process { node, incarnation, change: ProcessChange::Started });
         Ok(())
     }
 
@@ -288,7 +288,7 @@ impl Site {
         let process = self.node(node)?;
         let status = process.kill()?;
         let incarnation = process.starts;
-        self.recorder.add(EntryKind::Process { node, incarnation, turn: ProcessTurn::Ended });
+        self.recorder.add(EntryKind::Process { node, incarnation, change: ProcessChange::Ended });
         Ok(ended_how(status))
     }
 
@@ -305,12 +305,12 @@ impl Site {
     /// Restarts processes that ended by themselves, as a service manager does.
     pub fn restart_the_ended(&mut self) -> Result<(), LiveError> {
         for (node, process) in &mut self.nodes {
-            let turned = |incarnation, turn| self.recorder.add(EntryKind::Process { node: *node, incarnation, turn });
+            let turned = |incarnation, change| self.recorder.add(EntryKind::Process { node: *node, incarnation, change });
             if process.pid().is_some() && process.exit_status().is_some() {
-                turned(process.starts, ProcessTurn::Ended);
+                turned(process.starts, ProcessChange::Ended);
             }
             if process.restart_if_ended()? {
-                turned(process.starts, ProcessTurn::Started);
+                turned(process.starts, ProcessChange::Started);
             }
         }
         Ok(())

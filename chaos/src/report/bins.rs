@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::history::{Done, FaultTurn, History, Phase, ProcessTurn, EntryKind};
+use crate::history::{Done, FaultChange, History, Phase, ProcessChange, EntryKind};
 
 /// Number of bars over the whole run.
 pub const BINS: usize = 220;
@@ -61,10 +61,10 @@ impl Lanes {
                     }
                 }
                 EntryKind::Health { node, serves } => turn(lanes.serving.entry(*node).or_default(), *serves, at_us, end_us),
-                EntryKind::Process { node, turn: now, .. } => {
-                    turn(lanes.alive.entry(*node).or_default(), *now == ProcessTurn::Started, at_us, end_us);
+                EntryKind::Process { node, change: now, .. } => {
+                    turn(lanes.alive.entry(*node).or_default(), *now == ProcessChange::Started, at_us, end_us);
                 }
-                EntryKind::Fault { name, turn: FaultTurn::Began, fault, nodes } => {
+                EntryKind::Fault { name, change: FaultChange::Began, fault, nodes } => {
                     let healed =
                         history.faults().into_iter().find(|seen| seen.fault == *fault).and_then(|f| f.healed_us);
                     let whom: Vec<String> = nodes.iter().map(u32::to_string).collect();

@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use super::{escaped, timeline};
 use crate::check::{Breach, Finding};
-use crate::history::{Done, Entry, FaultTurn, History, EntryKind};
+use crate::history::{Done, Entry, FaultChange, History, EntryKind};
 use crate::verdict::{Outcome, RunResult};
 
 /// Entries shown before and after the first breach.
@@ -228,15 +228,15 @@ fn user_of(kind: &EntryKind) -> Option<&str> {
 fn sentence(kind: &EntryKind) -> (&'static str, String) {
     match kind {
         EntryKind::Phase { phase } => ("conductor", format!("phase: {phase:?}")),
-        EntryKind::Process { node, incarnation, turn } => {
-            ("conductor", format!("process of node {node}, incarnation {incarnation}: {turn:?}"))
+        EntryKind::Process { node, incarnation, change } => {
+            ("conductor", format!("process of node {node}, incarnation {incarnation}: {change:?}"))
         }
         EntryKind::Health { node, serves } => {
             ("watcher", format!("node {node} {}", if *serves { "serves" } else { "does not serve" }))
         }
-        EntryKind::Fault { name, nodes, turn, .. } => match turn {
-            FaultTurn::Bit(proof) => ("conductor", format!("{} took effect: {proof}", name.text())),
-            turn => ("conductor", format!("{} at nodes {nodes:?}: {turn:?}", name.text())),
+        EntryKind::Fault { name, nodes, change, .. } => match change {
+            FaultChange::Bit(proof) => ("conductor", format!("{} took effect: {proof}", name.text())),
+            change => ("conductor", format!("{} at nodes {nodes:?}: {change:?}", name.text())),
         },
         EntryKind::Leader { node } => {
             ("watcher", node.map_or("no leader is known".to_owned(), |node| format!("node {node} leads the voters")))

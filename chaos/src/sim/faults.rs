@@ -16,7 +16,7 @@ use super::random;
 use super::run::{CONVERGENCE_MS, World};
 use super::run_log::log_line;
 use crate::fault::Kind;
-use crate::history::{FaultTurn, EntryKind};
+use crate::history::{FaultChange, EntryKind};
 
 impl Fault {
     /// The fault's name in live runs, and the nodes it hits; `None`: it is not visible from outside.
@@ -70,14 +70,14 @@ impl World {
             return log_line!(self.run_log, "skipped, node {node} is down: {fault}");
         }
         log_line!(self.run_log, "FAULT {fault} for {} ms", lasts.as_millis());
-        let note = |turn| {
+        let note = |change| {
             if let Some((name, nodes)) = fault.kind() {
-                self.notes.add(EntryKind::Fault { fault: number, name, nodes, turn });
+                self.notes.add(EntryKind::Fault { fault: number, name, nodes, change });
             }
         };
-        note(FaultTurn::Began);
+        note(FaultChange::Began);
         self.clone().break_and_repair(fault, lasts).await;
-        note(FaultTurn::Healed);
+        note(FaultChange::Healed);
         // A switchover can outlast the healing. I4 counts from its end, so it needs a comparison after that.
         if self.run_log.now_ms() > self.plan.faults_until_ms {
             self.compare(Duration::from_millis(CONVERGENCE_MS)).await;

@@ -26,12 +26,12 @@ pub fn hash_of(secret: &str) -> Option<String> {
 /// Compares secrets with their hashes, one at a time and off the thread that answers health checks. So guessing
 /// uses one core at most.
 pub struct PasswordChecker {
-    turn: Arc<Semaphore>,
+    permits: Arc<Semaphore>,
 }
 
 impl Default for PasswordChecker {
     fn default() -> Self {
-        Self { turn: Arc::new(Semaphore::new(1)) }
+        Self { permits: Arc::new(Semaphore::new(1)) }
     }
 }
 
@@ -39,13 +39,13 @@ impl PasswordChecker {
     /// `count` is called when it is this secret's turn, and counts it as a wrong guess. False: the client is locked
     /// out. `hash`: `None` if the name is unknown.
     pub(crate) async fn check(&self, count: impl FnOnce() -> bool, secret: String, hash: Option<String>) -> PasswordCheck {
-        let Ok(turn) = self.turn.clone().acquire_owned().await else { return PasswordCheck::Denied };
+        let Ok(permit) = self.permits.clone().acquire_owned().await else { return PasswordCheck::Denied };
         if !count() {
             return PasswordCheck::LockedOut;
         }
         let compared = spawn_blocking(move || {
             // The turn lasts even if the client disconnects.
-            let _turn = turn;
+            let _permit = permit;
             Argon2::default().verify_password(secret.as_bytes(), hash.as_deref().unwrap_or(DECOY)).is_ok()
         });
         if compared.await.unwrap_or(false) { PasswordCheck::Granted } else { PasswordCheck::Denied }

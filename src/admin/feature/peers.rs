@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use lyncpin_node::actor::peer_request::{PeerRequest, RequestError, call};
-use lyncpin_node::countdown::Countdown;
+use lyncpin_node::countdown::StallTimer;
 use lyncpin_node::history::{Query, Span};
 use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_node::store::peers::Peers;
@@ -39,20 +39,22 @@ pub enum AdminRequest {
     /// Answered with a `Result<Done, ApiError>`.
     Execute { command: NodeCommand, author: Author },
     /// Answered with a `Result`. Only nodes of one version rehearse.
-    Rehearsal(RehearsalStep),
+    #[serde(rename = "rehearsal")]
+    FailoverTest(FailoverTestStep),
     /// Answered with the results of the services at each link.
     Services,
     /// Answered with a `Result<(), ApiError>`.
-    Turn(TurnRequest),
+    #[serde(rename = "turn")]
+    RestartLock(RestartLockRequest),
     /// Answered with a list of the machines that do not answer the receiver now.
     SilentMachines,
 }
 
-/// A change of the pair's turn to stop. `process` identifies the process that is to stop.
+/// A change of the restart lock. `process` identifies the process that is to stop.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum TurnRequest {
-    /// The turn ends after `hold_s`, and the drain after `drain_s` if that is given.
+pub enum RestartLockRequest {
+    /// The lock ends after `hold_s`, and the drain after `drain_s` if that is given.
     Take {
         process: u64,
         hold_s: u64,
@@ -63,10 +65,10 @@ pub enum TurnRequest {
     },
 }
 
-/// A part of a failover rehearsal that a node performs on request.
+/// A part of a failover test that a node performs on request.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum RehearsalStep {
+pub enum FailoverTestStep {
     ReachFrontEnds,
     ListClients,
     MoveUsers { is_return: bool },
@@ -81,7 +83,7 @@ pub async fn request_one<T: DeserializeOwned>(
     let is_command = matches!(
         request,
         AdminRequest::Execute { .. }
-            | AdminRequest::Rehearsal(RehearsalStep::ReachFrontEnds | RehearsalStep::MoveUsers { .. })
+            | AdminRequest::FailoverTest(FailoverTestStep::ReachFrontEnds | FailoverTestStep::MoveUsers { .. })
     );
     let time_max = if is_command { COMMAND_TIME_MAX } else { READ_TIMEOUT };
     let request = PeerRequest::Admin(to_raw_value(&json!(request))?);
@@ -105,14 +107,14 @@ pub async fn request_all<T: DeserializeOwned>(
 
 /// Returns when the sessions of this node have not become fewer for [`COMMAND_TIMEOUT`].
 async fn until_stalled(pair: &ClusterNode, node: &str) {
-    let mut countdown = Countdown::begin();
-    while countdown.stalled_for() < COMMAND_TIMEOUT {
+    let mut stall_timer = StallTimer::begin();
+    while stall_timer.stalled_for() < COMMAND_TIMEOUT {
         tokio::time::sleep(PROGRESS_INTERVAL).await;
         for status in pair.peer_statuses().await.into_values().flatten() {
             if let Ok(NodeView { name, service: Some(service), .. }) = serde_json::from_slice(&status)
                 && name == node
             {
-                countdown.observe(service.sessions);
+                stall_timer.observe(service.sessions);
             }
         }
     }

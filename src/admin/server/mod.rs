@@ -85,7 +85,7 @@ pub struct AdminServer {
     pub phone_stop: Option<watch::Sender<bool>>,
     pub closing: watch::Sender<bool>,
     /// The admin page answers there, too.
-    pub pair_address: watch::Sender<Option<IpAddr>>,
+    pub virtual_ip: watch::Sender<Option<IpAddr>>,
     /// Both pages take the client's address from the PROXY header of these.
     pub balancers: Balancers,
     thread: Option<JoinHandle<()>>,
@@ -114,7 +114,7 @@ impl AdminServer {
         let state = Arc::new(AdminState::new(api, slot.clone(), authenticator, journal.clone(), certificate.clone()));
 
         let (closing, closed) = watch::channel(false);
-        let (pair_address, wanted) = watch::channel(None);
+        let (virtual_ip, wanted) = watch::channel(None);
         let (publish, receiver) = oneshot::channel();
         let config = config.clone();
         let balancers = Balancers::default();
@@ -165,7 +165,7 @@ impl AdminServer {
             phone_addresses: Vec::new(),
             phone_stop: None,
             closing,
-            pair_address,
+            virtual_ip,
             balancers,
             thread: Some(thread),
         })

@@ -77,5 +77,5 @@ fn is_unreached_from_outside(nodes: &[&NodeView], witnesses: &[&NodeView]) -> bo
 
 fn holds_virtual_ip(node: &NodeView) -> bool {
     let Some(service) = &node.service else { return false };
-    service.way_in.as_ref().is_some_and(|way_in| way_in.held_for_ms.is_some())
+    service.way_in.as_ref().is_some_and(|access_path| access_path.held_for_ms.is_some())
 }

@@ -41,8 +41,8 @@ pub(super) fn holder_sentence(site: Site<'_>) -> String {
 
 /// The summary's sentence about a pair without a known obstacle. It promises only the ways that clients have proven.
 pub(super) fn promise(site: Site<'_>) -> String {
-    let reports = ways(site).map(|(_, way_in)| way_in).filter(|way_in| way_in.is_untested);
-    let Some(report) = reports.max_by_key(|way_in| way_in.ways.len()) else {
+    let reports = ways(site).map(|(_, access_path)| access_path).filter(|access_path| access_path.is_untested);
+    let Some(report) = reports.max_by_key(|access_path| access_path.ways.len()) else {
         return "The pair survives the loss of any one machine.".to_owned();
     };
     let untested: Vec<String> = report.ways.iter().filter_map(WayView::untested_text).collect();

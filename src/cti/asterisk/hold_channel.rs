@@ -78,7 +78,7 @@ pub fn recall(hold_channel: &Channel, channels: &Channels) -> Vec<Action> {
         .with("ChannelId", &replacement_id(&hold_channel.id))
         .with("Variable", NO_FORWARDING);
     // The hold channel's own connected number is not used, because it may be withheld.
-    if let Some(party) = channels.reach(hold_channel).parties().next()
+    if let Some(party) = channels.far_ends(hold_channel).parties().next()
         && let DeviceRef::Device(number) = name_of(hold_channel, party)
     {
         originate = originate.with("Variable", &format!("CONNECTEDLINE(num,i)={}", unmarked(&number)));

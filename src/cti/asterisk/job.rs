@@ -16,7 +16,7 @@ use super::channels::Channels;
 use super::monitors::Endpoint;
 use super::originated::Purpose;
 use super::refusal::Refusal;
-use super::setting_changes::Occasion;
+use super::setting_changes::MonitorReason;
 
 /// Time-out of a step that events must confirm. It must end before the time-out of the whole service (5 s by
 /// default).
@@ -171,7 +171,7 @@ pub type Answers = BTreeMap<Action, String>;
 #[derive(Debug)]
 pub struct Job {
     pub service: Service,
-    pub occasion: Occasion,
+    pub occasion: MonitorReason,
     pub answers: Answers,
     pub steps: VecDeque<Step>,
     /// `None` while the plan is not complete.
@@ -204,7 +204,7 @@ impl Job {
     pub fn new(service: Service) -> Self {
         Self {
             service,
-            occasion: Occasion::Service,
+            occasion: MonitorReason::Service,
             answers: Answers::new(),
             steps: [Step::Replan].into(),
             finish: None,
@@ -223,7 +223,7 @@ impl Job {
         }
     }
 
-    pub fn on(self, occasion: Occasion) -> Self {
+    pub fn on(self, occasion: MonitorReason) -> Self {
         Self { occasion, ..self }
     }
 

@@ -12,7 +12,7 @@ use super::monitors::Endpoint;
 use super::parking_lots::ParkingLots;
 use super::plan::{Planner, Stop, device_of};
 use super::refusal::Refusal;
-use super::setting_changes::Occasion;
+use super::setting_changes::MonitorReason;
 use super::{AsteriskDriver, Output, Received, InvokeId};
 
 impl AsteriskDriver {
@@ -93,7 +93,7 @@ impl AsteriskDriver {
             Planner { link, channels, phones, missing, answers, held: &job.held, takes_one_call, invoke_id, now };
         let plan = match (&job.failure, &job.occasion) {
             (Some(failure), _) => planner.undo(failure),
-            (None, Occasion::Copy(extension)) => planner.copy(&job.service, extension),
+            (None, MonitorReason::Copy(extension)) => planner.copy(&job.service, extension),
             (None, _) => planner.plan(&job.service),
         };
         let plan = plan.and_then(|plan| {
@@ -254,7 +254,7 @@ impl AsteriskDriver {
         if let Some(changes) = &mut self.setting_changes {
             changes.finished(&service, &occasion, &finish);
         }
-        if matches!(occasion, Occasion::Baseline | Occasion::Code) {
+        if matches!(occasion, MonitorReason::Baseline | MonitorReason::Code) {
             return;
         }
         let device = device_of(&service);

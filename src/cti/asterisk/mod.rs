@@ -81,7 +81,7 @@ pub use self::refusal::Forbidden;
 pub use self::requested_list::ListOf;
 use self::requested_list::{REQUESTED_LIST, RequestedList};
 use self::route::USER_BUSY;
-use self::setting_changes::{Occasion, SettingChanges, dialler_of_code};
+use self::setting_changes::{MonitorReason, SettingChanges, dialler_of_code};
 use self::silent_phones::SilentPhones;
 use self::snapshot::{Doubt, SNAPSHOT};
 use self::stand_in::StandIns;
@@ -565,11 +565,11 @@ impl Driver for AsteriskDriver {
         now: Timestamp,
     ) -> Result<Vec<Output>, EncodeError> {
         let mut outputs = Vec::new();
-        self.begin(invoke_id, Job::new(service.clone()).on(Occasion::Copy(extension.to_owned())), now, &mut outputs);
+        self.begin(invoke_id, Job::new(service.clone()).on(MonitorReason::Copy(extension.to_owned())), now, &mut outputs);
         Ok(self.finish_outputs(outputs))
     }
 
-    fn set_lookout(&mut self, xref: &str, is_standby: bool) {
+    fn set_standby(&mut self, xref: &str, is_standby: bool) {
         self.monitors.set_standby(xref, is_standby);
     }
 

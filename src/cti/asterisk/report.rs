@@ -350,7 +350,7 @@ fn name_refusal(event: &mut EventBody, channels: &Channels, after: &Legs) {
 
 /// Why the call of this channel has failed (Q.850).
 pub fn refusal_for(channels: &Channels, device_channel: &Channel) -> u16 {
-    for end in channels.reach(device_channel).ends {
+    for end in channels.far_ends(device_channel).ends {
         if let End::DialPlan(channel) = end
             && let Some(route) = &channel.route
             && let Some(refusal) = route.refusal

@@ -24,7 +24,7 @@ const KNOWN_MAX: usize = 400_000;
 
 /// Why a job reads or changes a setting.
 #[derive(Debug, Default)]
-pub enum Occasion {
+pub enum MonitorReason {
     #[default]
     Service,
     /// The user with this extension has made the change at another server.
@@ -55,7 +55,7 @@ impl SettingChanges {
     }
 
     /// Notes the values that a successful job has written or read.
-    pub fn finished(&mut self, service: &Service, occasion: &Occasion, finish: &Finish) {
+    pub fn finished(&mut self, service: &Service, occasion: &MonitorReason, finish: &Finish) {
         let (extension, services) = match finish {
             Finish::Forwarded { extension, .. } => (extension, vec![service.clone()]),
             Finish::ForUser(extension, outcome) => (extension, services_for(service, outcome)),
@@ -71,10 +71,10 @@ impl SettingChanges {
             let known = self.known.entry(change.name()).or_insert_with(|| value.to_owned());
             let is_change = match occasion {
                 // It must not hide the effect of a code whose call has not ended yet.
-                Occasion::Service if is_reading => continue,
-                Occasion::Service => true,
-                Occasion::Copy(_) | Occasion::Baseline => false,
-                Occasion::Code => known.as_str() != value,
+                MonitorReason::Service if is_reading => continue,
+                MonitorReason::Service => true,
+                MonitorReason::Copy(_) | MonitorReason::Baseline => false,
+                MonitorReason::Code => known.as_str() != value,
             };
             value.clone_into(known);
             if is_change {
@@ -122,7 +122,7 @@ impl AsteriskDriver {
             let Some(changes) = &mut self.setting_changes else { return };
             changes.readings += 1;
             let invoke_id = InvokeId(FIRST_TICKET + changes.readings);
-            let occasion = if is_baseline { Occasion::Baseline } else { Occasion::Code };
+            let occasion = if is_baseline { MonitorReason::Baseline } else { MonitorReason::Code };
             self.begin(invoke_id, Job::new(service).on(occasion), now, outputs);
         }
     }

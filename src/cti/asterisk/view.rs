@@ -184,7 +184,7 @@ impl<'a> Viewer<'a> {
 
     /// The other parties of a call. Their channels are added to `remote`.
     fn parties(&mut self, device_channel: &'a Channel, remote: &mut Vec<ChannelId>) -> Vec<(DeviceRef, LocalState)> {
-        let ends = self.channels.reach(device_channel).ends;
+        let ends = self.channels.far_ends(device_channel).ends;
         let is_alone = ends.len() == 1;
         let mut parties = Vec::new();
         for end in ends {

@@ -45,7 +45,7 @@ pub struct Mailer {
     /// `host:port`, for messages.
     name: String,
     /// Held during a log-in, so that a wrong password is sent once, however many mails wait.
-    turn: tokio::sync::Mutex<()>,
+    lock: tokio::sync::Mutex<()>,
     state: Mutex<State>,
 }
 
@@ -87,7 +87,7 @@ impl Mailer {
             accepted_at: None,
             is_test_unshared: false,
         });
-        Some(Arc::new(Self { server, sender, name, turn: tokio::sync::Mutex::default(), state }))
+        Some(Arc::new(Self { server, sender, name, lock: tokio::sync::Mutex::default(), state }))
     }
 
     pub(super) fn settings(&self) -> &Mail {
@@ -184,7 +184,7 @@ impl Mailer {
 
     /// `None`: it has failed, or the log-in before it has.
     async fn open_in_turn(&self) -> Option<Connection> {
-        let _turn = timeout(TURN_TIMEOUT, self.turn.lock()).await;
+        let _guard = timeout(TURN_TIMEOUT, self.lock.lock()).await;
         if self.may_send() { self.open(REPLY_TIMEOUT, false).await.ok() } else { None }
     }
 

@@ -39,7 +39,7 @@ impl Sender<'_> {
     async fn work(&self, rate: u32) {
         let Node { records: store, call_feed: feed, clock, .. } = self.node;
         let mut events = feed.subscribe();
-        let mut reach = feed.watch_reach();
+        let mut reachability = feed.watch_reachability();
         let mut comparisons = interval(COMPARE_INTERVAL);
         let marks = records::marks(store);
         let paused_until = records::paused_until(store);
@@ -69,7 +69,7 @@ impl Sender<'_> {
                     }
                     Err(_) => comparisons.reset_immediately(),
                 },
-                Ok(()) = reach.changed() => comparisons.reset_immediately(),
+                Ok(()) = reachability.changed() => comparisons.reset_immediately(),
                 _ = comparisons.tick() => statuses.observe_all(&feed.users_in_call(), clock.now()),
                 () = sleep(if statuses.is_idle() { IDLE_TICK } else { BUSY_TICK }) => {}
             }

@@ -38,7 +38,8 @@ pub enum Occurrence {
         peer: Option<SocketAddr>,
         application: String,
         session: String,
-        turn: SessionTurn,
+        #[serde(rename = "turn")]
+        change: SessionChange,
     },
     /// An action at a phone, or by an outside party.
     Phone {
@@ -71,7 +72,7 @@ pub enum Did {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum SessionTurn {
+pub enum SessionChange {
     Started,
     Resumed,
     Refused,

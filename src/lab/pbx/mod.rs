@@ -45,7 +45,7 @@ pub use call::{Call, Connection, Party, PartyKind};
 pub use control::{CallSeen, LinkSeen, PAGE_MAX, PartySeen, Reply, Request, RequestError, StatusSeen, stop_server};
 pub use device::{Device, Forward};
 pub use fault::Faults;
-pub use history::{Did, Entry, HistoryPage, Occurrence, SessionTurn};
+pub use history::{Did, Entry, HistoryPage, Occurrence, SessionChange};
 pub use model::{AddDevicesError, Applied, Due, Later, Model, ModelOptions, OutsideDoes, OutsideRule};
 pub use number::{NumberPlan, PlanRule};
 pub use options::{DeviceRange, LinkOptions, PbxOptions, Sessions, Snapshots, Unknown};

@@ -9,7 +9,7 @@ use lyncpin_proto::csta::Namespace;
 use tokio::time::Instant;
 
 use super::documents::{self, DMCC_NAMESPACE, SESSION_NAMESPACE, SessionRequest, Start};
-use super::history::{Occurrence, SessionTurn};
+use super::history::{Occurrence, SessionChange};
 use super::options::Sessions;
 use super::switch::{FlowState, Monitor, Switch, Task};
 
@@ -72,7 +72,7 @@ impl Switch {
             SessionRequest::Stop { session } => match self.session_of(flow, &session) {
                 Some(id) => {
                     let peer = self.flows.get(&flow).map(|end| end.peer);
-                    self.record_turn(id, peer, SessionTurn::Stopped);
+                    self.record_change(id, peer, SessionChange::Stopped);
                     self.end_session(id);
                     documents::done("StopApplicationSessionPosResponse", SESSION_NAMESPACE)
                 }
@@ -169,7 +169,7 @@ impl Switch {
                 peer: Some(peer),
                 application: start.application,
                 session: requested.to_owned(),
-                turn: SessionTurn::Refused,
+                change: SessionChange::Refused,
             };
             self.record(occurrence);
             return documents::refused(REFUSED, error);
@@ -178,7 +178,7 @@ impl Switch {
         if before != resumed
             && let Some(before) = before
         {
-            self.record_turn(before, Some(peer), SessionTurn::Stopped);
+            self.record_change(before, Some(peer), SessionChange::Stopped);
             self.end_session(before);
         }
         let duration_s = self.granted(start.duration_s);
@@ -190,8 +190,8 @@ impl Switch {
             end.session = Some(id);
         }
         self.prolong(id, duration_s);
-        let turn = if resumed.is_some() { SessionTurn::Resumed } else { SessionTurn::Started };
-        self.record_turn(id, Some(peer), turn);
+        let change = if resumed.is_some() { SessionChange::Resumed } else { SessionChange::Started };
+        self.record_change(id, Some(peer), change);
         let version = start.protocol_version.as_deref().unwrap_or(lyncpin_proto::csta::ED3);
         let name = self.sessions.get(&id).map(|session| session.name.clone()).unwrap_or_default();
         documents::started(&name, version, duration_s)
@@ -277,7 +277,7 @@ impl Switch {
             return self.set_timer(Duration::from_millis(FROZEN_RETRY_MS), Task::Expire(id));
         }
         let flow = session.flow;
-        self.record_turn(id, None, SessionTurn::Expired);
+        self.record_change(id, None, SessionChange::Expired);
         self.end_session(id);
         if let Some(flow) = flow {
             self.close(flow, FlowState::Closing);
@@ -286,7 +286,7 @@ impl Switch {
 
     /// Handles the loss of a session's connection.
     pub(super) fn lose_session(&mut self, id: u64, peer: SocketAddr) {
-        self.record_turn(id, Some(peer), SessionTurn::Lost);
+        self.record_change(id, Some(peer), SessionChange::Lost);
         let Some(session) = self.sessions.get_mut(&id) else { return };
         match session.dialect {
             Dialect::Dmcc { cleanup_delay_s, .. } if cleanup_delay_s > 0 => {
@@ -301,7 +301,7 @@ impl Switch {
 
     pub(super) fn clean_up(&mut self, id: u64, now: Instant) {
         if self.sessions.get(&id).is_some_and(|session| session.flow.is_none() && session.cleaned_up <= now) {
-            self.record_turn(id, None, SessionTurn::CleanedUp);
+            self.record_change(id, None, SessionChange::CleanedUp);
             self.end_session(id);
         }
     }

@@ -15,7 +15,7 @@ use tokio::time::Instant;
 
 use super::fault::Faults;
 use super::habits::Habits;
-use super::history::{History, Occurrence, SessionTurn};
+use super::history::{History, Occurrence, SessionChange};
 use super::model::{Applied, Due, Model};
 use super::options::{PbxOptions, Sessions};
 use super::reporting::Reporting;
@@ -342,14 +342,14 @@ impl Switch {
         }
     }
 
-    pub(super) fn record_turn(&mut self, session: u64, peer: Option<SocketAddr>, turn: SessionTurn) {
+    pub(super) fn record_change(&mut self, session: u64, peer: Option<SocketAddr>, change: SessionChange) {
         let Some(session) = self.sessions.get(&session) else { return };
         let occurrence = Occurrence::Session {
             link: self.links[session.link].name.clone(),
             peer,
             application: session.application.clone(),
             session: session.name.clone(),
-            turn,
+            change,
         };
         self.record(occurrence);
     }

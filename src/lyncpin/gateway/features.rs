@@ -15,8 +15,8 @@ use lyncpin_presence::feature::Presence;
 use lyncpin_site::accounts::Accounts;
 use lyncpin_site::backup::Backups;
 use lyncpin_site::page_certificate::PageCertificate;
-use lyncpin_site::pair_address::PairAddress;
-use lyncpin_site::pair_address::rehearsal::Rehearsal;
+use lyncpin_site::pair_address::VirtualIp;
+use lyncpin_site::pair_address::rehearsal::FailoverTest;
 use lyncpin_site::people::People;
 use lyncpin_site::people::lync_access::LyncAccess;
 use lyncpin_site::phone_check::PhoneCheck;
@@ -26,7 +26,7 @@ use lyncpin_site::phone_page::{InnerFrontEnd, PhoneChoices};
 use lyncpin_site::settings::{NodeSettings, Settings};
 use lyncpin_site::setup::feature::Setup;
 use lyncpin_site::sign_on::SignOn;
-use lyncpin_site::turn::StopTurn;
+use lyncpin_site::turn::StopLock;
 use lyncpin_trunk::feature::{Listeners, Trunk};
 use lyncpin_users::UserList;
 use lyncpin_users::feature::Users;
@@ -54,7 +54,7 @@ pub(super) struct Features {
     pub setup: Arc<Setup>,
     pub settings: Arc<Settings>,
     pub phone_page: Arc<PhoneChoices>,
-    pub pair_address: Option<Arc<PairAddress>>,
+    pub virtual_ip: Option<Arc<VirtualIp>>,
     pub presence: Option<Arc<Presence>>,
     pub trunk: Option<Arc<Trunk>>,
 }
@@ -81,10 +81,10 @@ impl Features {
         let phone_check = all.add(PhoneCheck::new(context, &users.list));
         all.add(Acceptance::new(context, inner_front_end.clone()));
         let setup = all.add(Setup::new(context));
-        let pair_address = all.add_if_on(PairAddress::new(context));
-        all.add_if_on(pair_address.clone().map(|way_in| Rehearsal::new(context, way_in)));
-        let settings = all.add(Settings::new(context, settings, &users.list, &phone_check, pair_address.clone()));
-        all.add_if_on(StopTurn::new(context));
+        let virtual_ip = all.add_if_on(VirtualIp::new(context));
+        all.add_if_on(virtual_ip.clone().map(|address| FailoverTest::new(context, address)));
+        let settings = all.add(Settings::new(context, settings, &users.list, &phone_check, virtual_ip.clone()));
+        all.add_if_on(StopLock::new(context));
         let sign_on = all.add_if_on(SignOn::new(context));
         let phone_page = all.add(PhoneChoices::new(context, &users, &accounts, &people, sign_on, inner_front_end));
         all.add(SiteTokens::new(context.node));
@@ -106,7 +106,7 @@ impl Features {
             setup,
             settings,
             phone_page,
-            pair_address,
+            virtual_ip,
             presence,
             trunk,
         }

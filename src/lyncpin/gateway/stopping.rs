@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use lyncpin_node::countdown::Countdown;
+use lyncpin_node::countdown::StallTimer;
 use lyncpin_node::runtime::spawn_blocking;
 use tokio::task::JoinHandle;
 use tokio::time::{sleep, timeout};
@@ -104,10 +104,10 @@ impl Gateway {
     }
 
     async fn until_hand_over_stalls(&self) {
-        let mut countdown = Countdown::begin();
-        while countdown.stalled_for() < HAND_OVER_TIMEOUT {
+        let mut stall_timer = StallTimer::begin();
+        while stall_timer.stalled_for() < HAND_OVER_TIMEOUT {
             sleep(PROGRESS_INTERVAL).await;
-            countdown.observe(self.node.routes.sessions_count());
+            stall_timer.observe(self.node.routes.sessions_count());
         }
     }
 

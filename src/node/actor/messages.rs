@@ -117,7 +117,7 @@ pub(crate) struct Phone {
 /// Session → link: a request of the user waits for this session's recovery.
 #[derive(Message)]
 #[rtype(result = "()")]
-pub(crate) struct Hurry {
+pub(crate) struct Prioritise {
     pub session: SessionId,
 }
 

@@ -41,7 +41,7 @@ pub enum PeerRequest {
     Trunk(TrunkRequest),
     /// The phone systems that the sender reaches. Answered with the receiver's report.
     #[serde(rename = "reach")]
-    Reach(Report),
+    Reachability(Report),
     /// Answered with the state of these sessions' phones. Its line is the bare question, without a variant's name.
     #[serde(skip)]
     Follow(FollowRequest),
@@ -148,7 +148,7 @@ pub async fn call<T: DeserializeOwned>(
 
 #[cfg(test)]
 mod tests {
-    use lyncpin_proto::machine::handover::Reach;
+    use lyncpin_proto::machine::handover::Reachability;
 
     use super::*;
 
@@ -195,7 +195,7 @@ mod tests {
                 r#"{"trunk":{"take":{"call":"5f","version":12}}}"#,
             ),
             (
-                PeerRequest::Reach(Report { takes_users: true, systems: vec![(None, Reach::Lost { for_ms: 7 })] }),
+                PeerRequest::Reachability(Report { takes_users: true, systems: vec![(None, Reachability::Lost { for_ms: 7 })] }),
                 r#"{"reach":{"takes_users":true,"systems":[[null,{"lost":{"for_ms":7}}]]}}"#,
             ),
             (PeerRequest::Follow(FollowRequest::new(vec![session()], false)), r#"{"follow":["5f"],"have_moved":false}"#),

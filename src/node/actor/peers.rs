@@ -61,7 +61,7 @@ async fn dispatch(node: &Arc<Node>, from: String, message: &[u8]) -> EncodedRepl
     let (request, text) = PeerRequest::decode(message)?;
     let features = || node.features.get().and_then(Weak::upgrade).ok_or(STOPPED);
     let reply = match request {
-        PeerRequest::Reach(report) => return encode_reply(&reports::answer(node, &report)),
+        PeerRequest::Reachability(report) => return encode_reply(&reports::answer(node, &report)),
         PeerRequest::Follow(question) => return encode_reply(&following::answer(node, question).await),
         PeerRequest::Admin(request) => return features()?.answer_admin(from, request).await,
         PeerRequest::PhonePage(request) => return features()?.answer_phone_page(request).await,

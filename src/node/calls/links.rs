@@ -22,7 +22,7 @@ pub(super) struct Links {
     is_recording: bool,
     by_name: Mutex<BTreeMap<String, LinkCalls>>,
     /// Changes with the result of [`Self::is_out_of_reach`] for any call.
-    reach: watch::Sender<()>,
+    reachability: watch::Sender<()>,
 }
 
 /// The calls of one link since it last came up. They are kept while it is down.
@@ -49,7 +49,7 @@ impl Links {
         let is_recording = config.watches_all_phones() || config.phone_page.is_on() || config.history.days_max > 0;
         let following = config.cti.iter().filter(|link| is_recording && link.has_whole_calls());
         let systems = following.map(|link| config.system_of(link)).collect();
-        Self { systems, is_recording, by_name: Mutex::default(), reach: watch::Sender::new(()) }
+        Self { systems, is_recording, by_name: Mutex::default(), reachability: watch::Sender::new(()) }
     }
 
     /// Whether this node's links show that the call has ended. A link follows each call that began after it came up. So
@@ -144,14 +144,14 @@ impl CallFeed {
                 call.last_answer = Timestamp(now.0.saturating_sub(NOTICED_WITHIN_MS));
             }
             if std::mem::replace(&mut call.is_out_of_reach, !is_reached) == is_reached {
-                self.links.reach.send_replace(());
+                self.links.reachability.send_replace(());
             }
         }
     }
 
     /// Changes if users enter or leave their calls without an event, because a server is lost or has returned.
-    pub fn watch_reach(&self) -> watch::Receiver<()> {
-        self.links.reach.subscribe()
+    pub fn watch_reachability(&self) -> watch::Receiver<()> {
+        self.links.reachability.subscribe()
     }
 
     /// The calls that this link had before its loss, `lost_ms` ago, have ended with their server.
@@ -168,7 +168,7 @@ impl CallFeed {
         let mut by_name = self.links.by_name.lock();
         let Some(calls) = by_name.get_mut(link) else { return };
         if calls.lost.remove(id).is_some_and(|lost| lost.is_out_of_reach) {
-            self.links.reach.send_replace(());
+            self.links.reachability.send_replace(());
         }
         if let Some(legs) = legs {
             calls.open.insert(id.to_owned(), legs);
@@ -202,23 +202,23 @@ mod tests {
             }
         }
 
-        let mut reach = feed.watch_reach();
+        let mut reachability = feed.watch_reachability();
         feed.link_is_down("primary", Timestamp(7));
         assert_eq!(state("ends"), (false, Some(Timestamp(7))));
         feed.other_node_reaches("primary", false);
         assert_eq!(["ends", "other", "twin"].map(state), [(true, Some(Timestamp(7))), (false, None), (false, None)]);
-        assert!(reach.has_changed().unwrap());
+        assert!(reachability.has_changed().unwrap());
 
         feed.other_node_reaches("primary", true);
         let (is_out_of_reach, last_answer) = state("ends");
         assert!(!is_out_of_reach && last_answer > Some(Timestamp(7)));
 
         feed.other_node_reaches("primary", false);
-        reach.mark_unchanged();
+        reachability.mark_unchanged();
         feed.link_has_listed("primary", &None);
         feed.link_has_call("primary", "continues", Some(Vec::new()));
         assert_eq!(["continues", "ends"].map(state), [(false, None), (true, last_answer)]);
-        assert!(reach.has_changed().unwrap());
+        assert!(reachability.has_changed().unwrap());
 
         feed.links.keep_lost(&HashSet::new());
         assert_eq!(state("ends"), (false, None));

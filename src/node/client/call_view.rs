@@ -101,7 +101,7 @@ pub enum Phase {
 
 /// An event that does not follow from those before it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub enum Surprise {
+pub enum UnexpectedEvent {
     /// An event for a call that has ended. Applied only if it opens the line's own connection again. Any other one
     /// would show a call that no longer exists.
     AfterEnd { call: String, event: &'static str },
@@ -179,7 +179,7 @@ impl CallView {
     }
 
     /// Applies one event. The same view and event always give the same view and surprises.
-    pub(crate) fn apply(&mut self, event: &Event) -> Vec<Surprise> {
+    pub(crate) fn apply(&mut self, event: &Event) -> Vec<UnexpectedEvent> {
         let mut unexpected = Vec::new();
         let body = &event.body;
         let name = body.name();
@@ -213,7 +213,7 @@ impl CallView {
         }
         let (Some(connection), local) = (body.connection(), event.local()) else { return unexpected };
         if connection.call.is_empty() {
-            return vec![Surprise::NoCallId { event: name }];
+            return vec![UnexpectedEvent::NoCallId { event: name }];
         }
         match body {
             EventBody::Transferred { primary, secondary, connections, .. } => {
@@ -234,7 +234,7 @@ impl CallView {
         connection: &ConnectionId,
         reported: Option<LocalState>,
         body: &EventBody,
-        unexpected: &mut Vec<Surprise>,
+        unexpected: &mut Vec<UnexpectedEvent>,
     ) {
         let line = self.line.clone();
         let is_local = connection.device == *line || connection.device.is_empty();
@@ -338,7 +338,7 @@ impl CallView {
     ///
     /// A call also returns with its server: a session that leaves a hanging server reports the end of its calls, and
     /// later finds them there again. No cause announces that, so it counts as a surprise.
-    fn readmit(&mut self, connection: &ConnectionId, body: &EventBody, unexpected: &mut Vec<Surprise>) {
+    fn readmit(&mut self, connection: &ConnectionId, body: &EventBody, unexpected: &mut Vec<UnexpectedEvent>) {
         let id = connection.call.as_str();
         let is_joined = matches!(body, EventBody::Established { .. }) && self.unanswered.as_deref() == Some(id);
         let is_announced = is_joined || classify::rings_again(body);
@@ -346,7 +346,7 @@ impl CallView {
         if self.has_ended(id) && (is_announced || is_opened) {
             self.ended.retain(|ended| **ended != *id);
             if !is_announced {
-                unexpected.push(Surprise::AfterEnd { call: id.to_owned(), event: body.name() });
+                unexpected.push(UnexpectedEvent::AfterEnd { call: id.to_owned(), event: body.name() });
             }
         }
         if is_joined {
@@ -364,7 +364,7 @@ impl CallView {
         items: &[ConnectionListItem],
         reported: Option<LocalState>,
         body: &EventBody,
-        unexpected: &mut Vec<Surprise>,
+        unexpected: &mut Vec<UnexpectedEvent>,
     ) {
         let Some(at) = self.place(&primary.call, body, unexpected) else { return };
         let mut merged = self.calls.remove(at);
@@ -380,7 +380,7 @@ impl CallView {
                     merged.set_party(&party.device, party.state);
                 }
             } else if reported == Some(LocalState::Null) {
-                unexpected.push(Surprise::UnknownCall { call: secondary.call.clone(), event: body.name() });
+                unexpected.push(UnexpectedEvent::UnknownCall { call: secondary.call.clone(), event: body.name() });
             }
         }
         if reported == Some(LocalState::Null) {
@@ -412,13 +412,13 @@ impl CallView {
     }
 
     /// Returns the index of the call. Adds the call if the event may begin one.
-    fn place(&mut self, id: &str, body: &EventBody, unexpected: &mut Vec<Surprise>) -> Option<usize> {
+    fn place(&mut self, id: &str, body: &EventBody, unexpected: &mut Vec<UnexpectedEvent>) -> Option<usize> {
         if let Some(at) = self.calls.iter().position(|c| c.id == id) {
             return Some(at);
         }
         let event = body.name();
         if self.has_ended(id) {
-            unexpected.push(Surprise::AfterEnd { call: id.to_owned(), event });
+            unexpected.push(UnexpectedEvent::AfterEnd { call: id.to_owned(), event });
             return None;
         }
 
@@ -436,7 +436,7 @@ impl CallView {
                 | EventBody::Bridged { .. }
         );
         if !begins && !passes_by {
-            unexpected.push(Surprise::UnknownCall { call: id.to_owned(), event });
+            unexpected.push(UnexpectedEvent::UnknownCall { call: id.to_owned(), event });
             if matches!(body, EventBody::ConnectionCleared { .. } | EventBody::CallCleared { .. }) {
                 return None;
             }
@@ -492,26 +492,26 @@ impl Call {
     }
 
     /// Reports the event if it cannot follow the previous events of this call.
-    fn check(&mut self, body: &EventBody, is_local: bool, unexpected: &mut Vec<Surprise>) {
+    fn check(&mut self, body: &EventBody, is_local: bool, unexpected: &mut Vec<UnexpectedEvent>) {
         let event = body.name();
         let call = || self.id.clone();
         if self.last.as_deref() == Some(body) && !classify::may_repeat(body) {
-            unexpected.push(Surprise::Repeated { call: call(), event });
+            unexpected.push(UnexpectedEvent::Repeated { call: call(), event });
             return;
         }
         let after = self.events.last().copied().unwrap_or("nothing");
         let rank = classify::set_up_rank(body);
         if rank != 0 && rank < self.set_up_rank && !classify::rings_again(body) {
-            unexpected.push(Surprise::OutOfOrder { call: call(), event, after });
+            unexpected.push(UnexpectedEvent::OutOfOrder { call: call(), event, after });
         }
         let was_held = self.local == LocalState::Hold;
         let is_early = matches!(self.local, LocalState::Initiated | LocalState::Alerting) && !self.events.is_empty();
         match body {
             EventBody::Retrieved { .. } if is_local && !was_held && !self.events.is_empty() => {
-                unexpected.push(Surprise::OutOfOrder { call: call(), event, after });
+                unexpected.push(UnexpectedEvent::OutOfOrder { call: call(), event, after });
             }
             EventBody::Held { .. } if is_local && (was_held || is_early) => {
-                unexpected.push(Surprise::OutOfOrder { call: call(), event, after });
+                unexpected.push(UnexpectedEvent::OutOfOrder { call: call(), event, after });
             }
             _ => {}
         }

@@ -4,7 +4,7 @@ use lyncpin_proto::csta::{self, Event, EventBody, Outcome, Payload, Service};
 use lyncpin_proto::sip::{Message, StartLine, reason_of};
 use tokio::time::Instant;
 
-use super::call_view::Surprise;
+use super::call_view::UnexpectedEvent;
 use super::core::{Core, EARLY_EVENTS_MAX};
 use super::dialog::{self, CONTENT_TYPE, CSeqOrder};
 use super::front_end::FlowId;
@@ -141,7 +141,7 @@ impl Core {
         if matches!(event.body, EventBody::ConnectionCleared { .. } | EventBody::CallCleared { .. }) {
             // If both nodes are lost after the answer to MakeCall, the end of the call may be its first event.
             let is_placed = |id: &str| self.placed.iter().any(|placed| placed.call == id);
-            unexpected.retain(|one| !matches!(one, Surprise::UnknownCall { call, .. } if is_placed(call)));
+            unexpected.retain(|one| !matches!(one, UnexpectedEvent::UnknownCall { call, .. } if is_placed(call)));
         }
         violations.extend(unexpected.into_iter().map(Violation::Call));
         if event.body == EventBody::MonitorStopped {

@@ -27,7 +27,7 @@ mod user;
 mod user_state;
 mod violation;
 
-pub use call_view::{Call, CallView, Missed, Party, Phase, Surprise};
+pub use call_view::{Call, CallView, Missed, Party, Phase, UnexpectedEvent};
 pub use dialog::is_for_now;
 pub use flow::FlowEnd;
 pub use front_end::{ConnectError, FLOWS_MAX, FlowId, FrontEnd};

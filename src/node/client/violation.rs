@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use super::call_view::Surprise;
+use super::call_view::UnexpectedEvent;
 
 /// One fault. Each user stores its violations in order, up to [`super::VIOLATIONS_MAX`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -50,7 +50,7 @@ pub enum Violation {
     /// A call's first event came before the outcome that names the call.
     EventBeforeOutcome { call: String },
     /// An event does not fit the previous events of its call.
-    Call(Surprise),
+    Call(UnexpectedEvent),
     /// A response to no open request.
     UnaskedResponse { cseq: u32, status: u16 },
     /// An unchanged answer came a second time without a repeated request. It is dropped (RFC 3261 §18.1.2).
@@ -99,11 +99,11 @@ impl Violation {
             Self::AnswersDiffer { .. } => "AnswersDiffer",
             Self::DialogDenied { .. } => "DialogDenied",
             Self::ByeReceived => "ByeReceived",
-            Self::Call(Surprise::AfterEnd { .. }) => "Call: AfterEnd",
-            Self::Call(Surprise::UnknownCall { .. }) => "Call: UnknownCall",
-            Self::Call(Surprise::OutOfOrder { .. }) => "Call: OutOfOrder",
-            Self::Call(Surprise::Repeated { .. }) => "Call: Repeated",
-            Self::Call(Surprise::NoCallId { .. }) => "Call: NoCallId",
+            Self::Call(UnexpectedEvent::AfterEnd { .. }) => "Call: AfterEnd",
+            Self::Call(UnexpectedEvent::UnknownCall { .. }) => "Call: UnknownCall",
+            Self::Call(UnexpectedEvent::OutOfOrder { .. }) => "Call: OutOfOrder",
+            Self::Call(UnexpectedEvent::Repeated { .. }) => "Call: Repeated",
+            Self::Call(UnexpectedEvent::NoCallId { .. }) => "Call: NoCallId",
         }
     }
 }

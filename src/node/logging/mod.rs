@@ -50,12 +50,12 @@ static OUTPUT: OnceLock<Output<io::Stderr>> = OnceLock::new();
 pub struct Filter {
     handle: reload::Handle<EnvFilter, Registry>,
     configured: String,
-    now: Mutex<Now>,
+    now: Mutex<CurrentFilter>,
 }
 
 /// The log filter that is in force.
 #[derive(Debug)]
-struct Now {
+struct CurrentFilter {
     filter: String,
     /// When the configured filter returns; `None`: the current one is permanent.
     until: Option<Instant>,
@@ -97,7 +97,7 @@ pub fn start(log: &Log) {
     let started = if is_json { registry.with(lines.json()).try_init() } else { registry.with(lines).try_init() };
     // Err: a subscriber is set already, as in tests; that one stays.
     if started.is_ok() {
-        let now = Mutex::new(Now { filter: configured.clone(), until: None, changes: 0 });
+        let now = Mutex::new(CurrentFilter { filter: configured.clone(), until: None, changes: 0 });
         // Cannot fail: `try_init` succeeds only once in a process.
         let _ = FILTER.set(Filter { handle, configured, now });
         if is_wrong {
@@ -172,16 +172,16 @@ impl Filter {
         now.changes == change && self.put(&mut now, &self.configured, None).is_ok()
     }
 
-    fn put(&self, now: &mut Now, filter: &str, length: Option<Duration>) -> Result<u64, BadFilter> {
+    fn put(&self, now: &mut CurrentFilter, filter: &str, length: Option<Duration>) -> Result<u64, BadFilter> {
         let filter = filter.trim();
         // Err of the handle: the subscriber is gone, and no line is written any more.
         self.handle.reload(parsed(filter)?).map_err(|_| BadFilter)?;
         let changes = now.changes + 1;
-        *now = Now { filter: filter.to_owned(), until: length.map(|length| Instant::now() + length), changes };
+        *now = CurrentFilter { filter: filter.to_owned(), until: length.map(|length| Instant::now() + length), changes };
         Ok(changes)
     }
 
-    fn lock(&self) -> MutexGuard<'_, Now> {
+    fn lock(&self) -> MutexGuard<'_, CurrentFilter> {
         self.now.lock()
     }
 }
@@ -315,7 +315,7 @@ mod tests {
     #[test]
     fn only_the_last_change_comes_back() {
         let (_layer, handle) = reload::Layer::<EnvFilter, Registry>::new(parsed("info").unwrap());
-        let now = Mutex::new(Now { filter: "info".into(), until: None, changes: 0 });
+        let now = Mutex::new(CurrentFilter { filter: "info".into(), until: None, changes: 0 });
         let filter = Filter { handle, configured: "info".into(), now };
         let first = filter.take("debug", Some(Duration::from_secs(60))).unwrap();
         assert!(filter.now().1.is_some_and(|left| left > Duration::from_secs(50)));

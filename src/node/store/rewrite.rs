@@ -11,9 +11,9 @@ use serde_json::{Serializer, Value};
 use super::{Record, RecordBody, Records, Unknown, part_of};
 
 /// Writes JSON in which every [`Timestamp`](lyncpin_proto::id::Timestamp) is later by these milliseconds.
-struct Later(i64);
+struct ShiftTimes(i64);
 
-impl Formatter for Later {
+impl Formatter for ShiftTimes {
     fn write_u128<W: ?Sized + io::Write>(&mut self, writer: &mut W, ms: u128) -> io::Result<()> {
         let ms = u64::try_from(ms).unwrap_or(u64::MAX);
         // 0 stands for an unknown time.
@@ -23,7 +23,7 @@ impl Formatter for Later {
 
 fn later<T: Serialize + DeserializeOwned>(value: &T, by_ms: i64) -> Option<T> {
     let mut json = Vec::new();
-    value.serialize(&mut Serializer::with_formatter(&mut json, Later(by_ms))).ok()?;
+    value.serialize(&mut Serializer::with_formatter(&mut json, ShiftTimes(by_ms))).ok()?;
     serde_json::from_slice(&json).ok()
 }
 

@@ -65,7 +65,7 @@ pub use proxy::{Announced, read_header as read_proxy_header};
 pub use refused::{Counters, Refused};
 pub use rustls_engine::RustlsEngine;
 pub(crate) use signing_key::SigningKey;
-pub(crate) use slow_peer::Patient;
+pub(crate) use slow_peer::SlowPeerStream;
 pub use srv::lookup_srv;
 pub use stream::{Stream, poll_read_with, read_with};
 pub use tls::{

@@ -22,7 +22,7 @@ const UNSENT_BYTES_MAX: u32 = 128 * 1024;
 
 /// A stream whose peer may be slow.
 #[derive(Debug)]
-pub(crate) struct Patient {
+pub(crate) struct SlowPeerStream {
     stream: Stream,
     patience: Duration,
     is_blocked: bool,
@@ -31,7 +31,7 @@ pub(crate) struct Patient {
     has_timed_out: bool,
 }
 
-impl Patient {
+impl SlowPeerStream {
     /// `timeout`: the kernel's time-out for a slow peer.
     pub fn new(stream: Stream, timeout: Duration) -> Self {
         // Err: the socket has closed, and the next read shows it.
@@ -74,7 +74,7 @@ impl Patient {
     }
 }
 
-impl AsyncRead for Patient {
+impl AsyncRead for SlowPeerStream {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         let polled = Pin::new(&mut self.stream).poll_read(cx, buffer);
         self.note(&polled);
@@ -82,7 +82,7 @@ impl AsyncRead for Patient {
     }
 }
 
-impl AsyncWrite for Patient {
+impl AsyncWrite for SlowPeerStream {
     fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
         let polled = Pin::new(&mut self.stream).poll_write(cx, bytes);
         self.note_write(polled)

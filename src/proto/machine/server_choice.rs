@@ -62,7 +62,7 @@ impl Server {
 
 /// Who needs a server. Servers are named by their position in the list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Seeker {
+pub enum Requester {
     /// A session that signs in, a new watch, or a question about a phone.
     New,
     /// A session that is about to start, with the server in its record.
@@ -92,13 +92,13 @@ pub enum Seeker {
 ///
 /// A standby monitor stays at any other server than its session's until that one is lost, because its move would add to
 /// the load. It then takes another steady server, or else shares the session's.
-pub fn choose(topology: Topology, servers: &[Server], seeker: Seeker, turn: u64) -> Option<usize> {
+pub fn choose(topology: Topology, servers: &[Server], requester: Requester, turn: u64) -> Option<usize> {
     let best_of = |is_candidate: &dyn Fn(usize) -> bool| best(topology, servers, is_candidate, turn);
     let best = best_of(&|at| servers[at].link >= LinkHealth::Silent);
-    let present = match seeker {
-        Seeker::New => return best,
-        Seeker::Resumed(present) | Seeker::Running(present) => present,
-        Seeker::Standby { session, monitor } => {
+    let present = match requester {
+        Requester::New => return best,
+        Requester::Resumed(present) | Requester::Running(present) => present,
+        Requester::Standby { session, monitor } => {
             let kept = monitor.filter(|at| *at != session && servers[*at].link != LinkHealth::Lost);
             let other = || best_of(&|at| at != session && servers[at].link == LinkHealth::Steady);
             return kept.or_else(other).or(Some(session));
@@ -111,7 +111,7 @@ pub fn choose(topology: Topology, servers: &[Server], seeker: Seeker, turn: u64)
         _ if own.link == LinkHealth::Lost => true,
         Presence::InCall if own.answers() => false,
         _ if other.phone == Presence::InCall => true,
-        _ if !own.answers() || own.phone == Presence::Unknown => seeker == Seeker::Resumed(present) && other.serves(),
+        _ if !own.answers() || own.phone == Presence::Unknown => requester == Requester::Resumed(present) && other.serves(),
         Presence::Absent => other.serves(),
         Presence::Refused => other.phone != Presence::Refused,
         _ => topology == Topology::Separate && best < present,
@@ -135,14 +135,14 @@ fn best(topology: Topology, servers: &[Server], is_candidate: &dyn Fn(usize) -> 
 mod tests {
     use super::LinkHealth::{Down, Lost, Silent, Steady, Unsteady};
     use super::Presence::{Absent, InCall, Refused, Served, Unknown};
-    use super::Seeker::{New, Resumed, Running};
+    use super::Requester::{New, Resumed, Running};
     use super::Topology::{Cluster, Separate};
     use super::*;
 
     type Pair = [(LinkHealth, Presence); 2];
 
-    fn chosen(topology: Topology, pair: Pair, seeker: Seeker, turn: u64) -> Option<usize> {
-        choose(topology, &pair.map(|(link, phone)| Server { link, phone }), seeker, turn)
+    fn chosen(topology: Topology, pair: Pair, requester: Requester, turn: u64) -> Option<usize> {
+        choose(topology, &pair.map(|(link, phone)| Server { link, phone }), requester, turn)
     }
 
     fn all_pairs() -> Vec<Pair> {
@@ -155,7 +155,7 @@ mod tests {
 
     #[test]
     fn an_idle_phone_uses_the_first_separate_server_that_has_it_and_a_call_takes_it_elsewhere() {
-        for (case, pair, seeker, server) in [
+        for (case, pair, requester, server) in [
             ("a sign-in begins at the primary", [(Steady, Unknown), (Steady, Unknown)], New, 0),
             ("it is registered at both", [(Steady, Served), (Steady, Served)], Running(1), 0),
             ("the spare has answered first", [(Steady, Unknown), (Steady, Served)], Running(0), 0),
@@ -167,13 +167,13 @@ mod tests {
             ("the primary's link reconnects", [(Down, Unknown), (Steady, Served)], Running(0), 0),
             ("the primary is lost", [(Lost, Unknown), (Steady, Absent)], Running(0), 1),
         ] {
-            assert_eq!(chosen(Separate, pair, seeker, 1), Some(server), "{case}");
+            assert_eq!(chosen(Separate, pair, requester, 1), Some(server), "{case}");
         }
     }
 
     #[test]
     fn in_a_cluster_a_phone_stays_where_it_works() {
-        for (case, pair, seeker, server) in [
+        for (case, pair, requester, server) in [
             ("both serve it", [(Steady, Served), (Steady, Served)], Running(1), 1),
             ("it is refused", [(Steady, Refused), (Steady, Unknown)], Running(0), 1),
             ("both refuse it", [(Steady, Refused), (Steady, Refused)], Running(1), 1),
@@ -187,7 +187,7 @@ mod tests {
             ("a sign-in shares a monitor", [(Steady, Served), (Steady, Unknown)], New, 0),
             ("other sign-ins take turns", [(Steady, Unknown), (Steady, Unknown)], New, 1),
         ] {
-            assert_eq!(chosen(Cluster, pair, seeker, 1), Some(server), "{case}");
+            assert_eq!(chosen(Cluster, pair, requester, 1), Some(server), "{case}");
         }
     }
 
@@ -196,8 +196,8 @@ mod tests {
         for (other, monitor, server) in
             [(Steady, None, 1), (Steady, Some(0), 1), (Unsteady, Some(0), 0), (Silent, Some(1), 1), (Lost, Some(1), 0)]
         {
-            let seeker = Seeker::Standby { session: 0, monitor };
-            assert_eq!(chosen(Cluster, [(Steady, Served), (other, Unknown)], seeker, 0), Some(server), "{other:?}");
+            let requester = Requester::Standby { session: 0, monitor };
+            assert_eq!(chosen(Cluster, [(Steady, Served), (other, Unknown)], requester, 0), Some(server), "{other:?}");
         }
     }
 

@@ -153,7 +153,7 @@ impl People {
         {
             return Ok(());
         }
-        let _turn = self.answering.lock().await;
+        let _guard = self.answering.lock().await;
         let finished = as_worker(&self.registry.0, Box::pin(self.finish_waiting_forms())).await;
         if finished.is_err() {
             is_reviewed.store(true, Ordering::Relaxed);

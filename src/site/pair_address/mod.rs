@@ -68,7 +68,7 @@ pub enum AgentError {
 }
 
 /// This node's side of the virtual IP. It reports the node's rank to the address agent.
-pub struct PairAddress {
+pub struct VirtualIp {
     /// `None`: the pair has no address of its own.
     address: Option<IpAddr>,
     number: u32,
@@ -92,7 +92,7 @@ pub struct PairAddress {
 }
 
 /// While it exists, the node leaves the address to the other one.
-pub struct Yielded<'a>(&'a PairAddress);
+pub struct Yielded<'a>(&'a VirtualIp);
 
 impl Yielded<'_> {
     pub fn has_moved(&self) -> bool {
@@ -106,7 +106,7 @@ impl Drop for Yielded<'_> {
     }
 }
 
-impl Feature for PairAddress {
+impl Feature for VirtualIp {
     fn children(self: Arc<Self>) -> Vec<ChildSpec> {
         let mut children = vec![ChildSpec::task("name test", self.name_test.clone(), NameTest::run)];
         if let Some(test) = &self.port_test {
@@ -157,7 +157,7 @@ impl Feature for PairAddress {
     }
 }
 
-impl PairAddress {
+impl VirtualIp {
     /// `None`: this is a single node.
     pub fn new(context: &Context<'_>) -> Option<Self> {
         let config: &Config = context.config;

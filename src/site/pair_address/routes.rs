@@ -10,7 +10,7 @@ use lyncpin_admin::view::role::Role;
 use lyncpin_admin::{Done, ApiError};
 use utoipa_axum::routes;
 
-use super::rehearsal::{Rehearsal, RehearsalView};
+use super::rehearsal::{FailoverTest, RehearsalView};
 
 pub fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(rehearsal), Role::Viewer, Audit::None);
@@ -23,7 +23,7 @@ pub fn declare(table: &mut RouteTable<AdminState>) {
     responses((status = 200, body = RehearsalView, description = "Empty, except at a running node of a pair.")),
 )]
 async fn rehearsal(State(state): Shared) -> Json<RehearsalView> {
-    Json(state.backend().feature::<Rehearsal>().map(|rehearsal| rehearsal.view()).unwrap_or_default())
+    Json(state.backend().feature::<FailoverTest>().map(|failover_test| failover_test.view()).unwrap_or_default())
 }
 
 /// Begin a failover test: users and the virtual IP move to the standby, and back. It continues after the response.
@@ -35,5 +35,5 @@ async fn rehearsal(State(state): Shared) -> Json<RehearsalView> {
     responses(Executed, Refused, Failed)
 )]
 async fn rehearse(State(state): Shared) -> Result<Done, ApiError> {
-    state.backend().feature::<Rehearsal>()?.begin(u64::MAX).await
+    state.backend().feature::<FailoverTest>()?.begin(u64::MAX).await
 }

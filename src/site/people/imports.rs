@@ -24,7 +24,7 @@ impl RegistryAccess for People {
 
     fn import(&self, mut plan: Plan) -> BoxFuture<'_, Result<(), ApiError>> {
         Box::pin(async move {
-            let _turn = self.answering.lock().await;
+            let _guard = self.answering.lock().await;
             self.review().await?;
             let answered = std::mem::take(&mut plan.answered);
             let asked = std::mem::take(&mut plan.conflicts);

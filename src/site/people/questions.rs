@@ -59,7 +59,7 @@ impl People {
     }
 
     pub(super) async fn answer(&self, answers: &Answers) -> Result<Done, ApiError> {
-        let _turn = self.answering.lock().await;
+        let _guard = self.answering.lock().await;
         self.prepare_change().await?;
         self.list.rebuild().await;
         self.review().await?;

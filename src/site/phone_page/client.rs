@@ -485,7 +485,7 @@ impl PhoneClient {
     async fn until_polled(&self) {
         self.poll.notified().await;
         if let Some(phones) = self.phones.upgrade() {
-            let _turn = phones.polling.lock().await;
+            let _guard = phones.polling.lock().await;
             sleep(POLL_GAP).await;
         }
     }

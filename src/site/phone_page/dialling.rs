@@ -97,7 +97,7 @@ impl PhonePage {
         let command = PhoneCommand::Call { number: checked(number)?.to_owned() };
         let record = format!("{PREFIX}{:016x}", fingerprint(personal_phone::key(&client.user).as_bytes()));
         // A copy that arrives meanwhile waits for the result.
-        let _turn = client.dialling.lock().await;
+        let _guard = client.dialling.lock().await;
         let stored = |key| self.node.records.load::<UsedKeys>(&record).ok()??.value.result_of(key, now_ms());
         if let Some(result) = key.and_then(stored) {
             return Ok(result?);

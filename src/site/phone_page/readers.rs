@@ -128,14 +128,14 @@ impl PhonePage {
 
     fn reads_own_calls(&self, rule: ReaderRule, book: &AccountBook, user: &str) -> bool {
         let Some(absence_max_ms) = rule.absence_max_ms else { return false };
-        self.has_way_in(book, user, &self.record(user), now_ms().saturating_sub(absence_max_ms))
+        self.has_access(book, user, &self.record(user), now_ms().saturating_sub(absence_max_ms))
             && self.person_status(user) == PersonStatus::Active
             && self.own_phone(user).is_ok()
     }
 
     /// Whether an account that has been used since this time still leads to this phone, with whichever password. Its
     /// sign-in need not be valid any more.
-    pub(super) fn has_way_in(&self, book: &AccountBook, user: &str, record: &UserProfile, since_ms: u64) -> bool {
+    pub(super) fn has_access(&self, book: &AccountBook, user: &str, record: &UserProfile, since_ms: u64) -> bool {
         record.accounts_used_since(since_ms).any(|account| match account {
             PhoneAccount::Domain(id) => self.domain.is_some() && self.users.may_be_address_of(user, id),
             PhoneAccount::Local { name, .. } => {

@@ -45,7 +45,7 @@ impl Settings {
         if old.pair_address.ip == Some(address) {
             return None;
         }
-        let reason = self.pair_address.as_ref()?.examine(address).await.err()?;
+        let reason = self.virtual_ip.as_ref()?.examine(address).await.err()?;
         Some(fault("pair_address.ip", reason.to_string()))
     }
 

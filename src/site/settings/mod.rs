@@ -42,7 +42,7 @@ use self::view::{
     DirectoryTestView, NodeSettingsView, SettingsChange, SettingsChangedView, SettingsRestorePreview,
     SettingsVersionView, SettingsView,
 };
-use crate::pair_address::PairAddress;
+use crate::pair_address::VirtualIp;
 use crate::phone_check::PhoneCheck;
 use crate::phone_check::view::{LinkTestView, QueueNamesView};
 
@@ -55,7 +55,7 @@ pub struct Settings {
     users: Arc<UserList>,
     phone_check: Arc<PhoneCheck>,
     /// `None`: this is a single node.
-    pair_address: Option<Arc<PairAddress>>,
+    virtual_ip: Option<Arc<VirtualIp>>,
 }
 
 /// It has no child: the process follows the versions, because a new one replaces the gateway.
@@ -75,7 +75,7 @@ impl Settings {
         process: Option<Arc<NodeSettings>>,
         users: &Arc<UserList>,
         phone_check: &Arc<PhoneCheck>,
-        pair_address: Option<Arc<PairAddress>>,
+        virtual_ip: Option<Arc<VirtualIp>>,
     ) -> Self {
         Self {
             process,
@@ -83,7 +83,7 @@ impl Settings {
             name: context.node_name(),
             users: users.clone(),
             phone_check: phone_check.clone(),
-            pair_address,
+            virtual_ip,
         }
     }
 

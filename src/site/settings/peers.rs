@@ -6,7 +6,7 @@ use std::time::Duration;
 use lyncpin_admin::ApiError;
 use lyncpin_admin::feature::peers::{AdminRequest, request_all};
 use lyncpin_node::actor::peer_request::RequestError;
-use lyncpin_node::countdown::Countdown;
+use lyncpin_node::countdown::StallTimer;
 use lyncpin_node::runtime::{run_blocking, spawn_blocking};
 use lyncpin_node::store::peers::Peers;
 use lyncpin_proto::config::files;
@@ -103,18 +103,18 @@ impl Settings {
 
     /// Keeps the differences from the other nodes up to date.
     pub(super) async fn compare_settings(&self, settings: &NodeSettings) -> ! {
-        let mut rollout = Countdown::begin();
+        let mut rollout = StallTimer::begin();
         loop {
             let mut differences = Vec::new();
             for (node, answer) in self.settings_of_peers(settings).await {
                 let local = self.settings_report(settings).await;
                 let Ok(report) = answer else {
-                    rollout = Countdown::begin();
+                    rollout = StallTimer::begin();
                     continue;
                 };
                 rollout.observe(report.sessions_to_move.unwrap_or(0));
                 if report.version == local.version {
-                    rollout = Countdown::begin();
+                    rollout = StallTimer::begin();
                 } else if rollout.stalled_for() < ROLLOUT_MAX {
                     // The nodes differ on purpose while a rollout makes progress.
                     continue;

@@ -1,13 +1,13 @@
-//! The pair's turn: one machine at a time stops, or replaces its gateway for new settings.
+//! The restart lock: one machine at a time stops, or replaces its gateway for new settings.
 //!
-//! | a turn for | ends when |
+//! | a lock for | ends when |
 //! |---|---|
 //! | settings | the node serves again, or is fenced |
 //! | preparing a stop | the command no longer renews it |
 //! | a permitted stop | the machine's next process works, or an administrator cancels it |
 //!
 //! A reboot may follow its permission at any time, so time never passes that turn to another machine. Only the drain ends
-//! by time. New settings then apply beside the turn, so that a forgotten one does not block them.
+//! by time. New settings then apply beside the lock, so that a forgotten one does not block them.
 //!
 //! Whether a stop is harmless is decided by [`lyncpin_admin::stop`], also after a machine has not come back.
 
@@ -19,7 +19,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use lyncpin_admin::feature::peers::{AdminRequest, TurnRequest, request_one};
+use lyncpin_admin::feature::peers::{AdminRequest, RestartLockRequest, request_one};
 use lyncpin_admin::feature::{Context, Feature};
 use lyncpin_admin::{Backend, Done, NodeCommand, ApiError};
 use lyncpin_node::clock::{now_ms, utc};
@@ -41,13 +41,13 @@ pub(crate) use self::record::{pass_on, take_for_settings};
 pub const BALANCER_DELAY: Duration = Duration::from_secs(3);
 /// The longest time that a request can name.
 pub const HOLD_MAX: Duration = Duration::from_secs(24 * 3_600);
-/// The length of a turn that only a restart ends. It is stored as a time, a century.
+/// The length of a lock that only a restart ends. It is stored as a time, a century.
 const UNTIL_RESTART_S: u64 = 100 * 365 * 24 * 3_600;
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
-/// Why a request has not changed the turn.
+/// Why a request has not changed the lock.
 #[derive(Debug, thiserror::Error)]
-pub enum TurnError {
+pub enum RestartLockError {
     #[error("no node answers")]
     NoNode,
     #[error("{0} has the turn, and is running; cancel it there")]
@@ -56,8 +56,8 @@ pub enum TurnError {
     Length,
 }
 
-/// One machine's access to the turn for a stop.
-pub struct StopTurn {
+/// One machine's access to the lock for a stop.
+pub struct StopLock {
     pair: ClusterNode,
     /// `None`: this is the witness. It writes no records, so it sends its requests to a node.
     node: Option<(Records, Weak<dyn Backend>)>,
@@ -65,13 +65,13 @@ pub struct StopTurn {
     covers_drain: AtomicBool,
 }
 
-impl Feature for StopTurn {
+impl Feature for StopLock {
     fn children(self: Arc<Self>) -> Vec<ChildSpec> {
         vec![ChildSpec::task("turn", self, Self::run)]
     }
 }
 
-impl StopTurn {
+impl StopLock {
     /// `None`: the node is single, or serves alone.
     pub fn new(context: &Context<'_>) -> Option<Self> {
         let node = Some((context.node.records.clone(), context.backend.clone()));
@@ -82,61 +82,61 @@ impl StopTurn {
         Self { pair, node: None, covers_drain: AtomicBool::new(false) }
     }
 
-    /// Whether a drain of this node belongs to its turn, and so ends with it.
+    /// Whether a drain of this node belongs to its lock, and so ends with it.
     pub fn covers_drain(&self) -> bool {
         self.covers_drain.load(Ordering::Relaxed)
     }
 
     async fn take(&self, hold_s: u64, until_restart: bool) -> Result<Done, ApiError> {
         if !(1..=HOLD_MAX.as_secs()).contains(&hold_s) {
-            return Err(ApiError::refused(TurnError::Length));
+            return Err(ApiError::refused(RestartLockError::Length));
         }
         if let Some(cut) = contacts::find_cut(&self.pair).await {
             return Err(ApiError::Failed(cut.message));
         }
         let turn_s = if until_restart { UNTIL_RESTART_S } else { hold_s };
-        self.request(TurnRequest::Take { process: *THIS_PROCESS, hold_s: turn_s, drain_s: Some(hold_s) }).await?;
+        self.request(RestartLockRequest::Take { process: *THIS_PROCESS, hold_s: turn_s, drain_s: Some(hold_s) }).await?;
         Ok(Done::new("this machine has the turn to stop"))
     }
 
-    /// Ends the turn of this machine, or of one that does not answer.
+    /// Ends the lock of this machine, or of one that does not answer.
     async fn cancel(&self, backend: &dyn Backend) -> Result<Done, ApiError> {
         let mut process = *THIS_PROCESS;
         if let Some((holder, stop)) = planned_stop(self.pair.replica()) {
             for machine in backend.cluster().await.unwrap_or_default().nodes {
                 if machine.name == holder && holder != self.pair.name() && machine.status.is_some() {
-                    return Err(ApiError::refused(TurnError::OfRunningMachine(machine.label().to_owned())));
+                    return Err(ApiError::refused(RestartLockError::OfRunningMachine(machine.label().to_owned())));
                 }
             }
             process = stop.process;
         }
-        self.request(TurnRequest::End { process }).await?;
+        self.request(RestartLockRequest::End { process }).await?;
         Ok(Done::new("no machine has the turn to stop"))
     }
 
-    async fn request(&self, request: TurnRequest) -> Result<(), ApiError> {
+    async fn request(&self, request: RestartLockRequest) -> Result<(), ApiError> {
         if self.node.is_some() {
             return self.answer(&self.pair.name(), request).await;
         }
         for node in self.pair.other_data_nodes() {
             // Err: the next node is asked. Both requests can be repeated.
-            if let Ok(answer) = request_one(&self.pair, &node, &AdminRequest::Turn(request)).await {
+            if let Ok(answer) = request_one(&self.pair, &node, &AdminRequest::RestartLock(request)).await {
                 return answer;
             }
         }
-        Err(ApiError::failed(TurnError::NoNode))
+        Err(ApiError::failed(RestartLockError::NoNode))
     }
 
     /// Carries out a request of this node or of the witness.
-    pub async fn answer(&self, machine: &str, request: TurnRequest) -> Result<(), ApiError> {
-        let Some((records, _)) = &self.node else { return Err(ApiError::failed(TurnError::NoNode)) };
+    pub async fn answer(&self, machine: &str, request: RestartLockRequest) -> Result<(), ApiError> {
+        let Some((records, _)) = &self.node else { return Err(ApiError::failed(RestartLockError::NoNode)) };
         let edited = match request {
-            TurnRequest::Take { process, hold_s, drain_s } => {
+            RestartLockRequest::Take { process, hold_s, drain_s } => {
                 let after = |seconds: u64| now_ms().saturating_add(seconds.saturating_mul(1_000));
                 let stop = PlannedStop { process, until_ms: after(hold_s), drain_until_ms: drain_s.map(after) };
                 record::take_for_stop(records, machine, stop).await
             }
-            TurnRequest::End { process } => record::end_stop(records, move |stop| stop.process == process).await,
+            RestartLockRequest::End { process } => record::end_stop(records, move |stop| stop.process == process).await,
         };
         match edited {
             Ok(()) => Ok(()),
@@ -186,12 +186,12 @@ impl StopTurn {
             && holder == self.pair.name()
             && process != *THIS_PROCESS
         {
-            let _ = self.request(TurnRequest::End { process }).await;
+            let _ = self.request(RestartLockRequest::End { process }).await;
         }
     }
 }
 
-/// Shows in the status which machine has the turn to stop.
+/// Shows in the status which machine has the lock to stop.
 pub fn alert(pair: &ClusterNode) -> Option<Alert> {
     let (holder, stop) = planned_stop(pair.replica())?;
     let mut remedy = "other machines wait until it has restarted. Restart it, or run `lyncpin ctl prepare-stop \

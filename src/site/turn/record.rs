@@ -1,4 +1,4 @@
-//! The record of the turn, and every change of it.
+//! The record of the lock, and every change of it.
 
 use std::hash::{BuildHasher, RandomState};
 use std::sync::LazyLock;
@@ -9,14 +9,14 @@ use lyncpin_node::store::site::{Edit, EditError};
 use lyncpin_node::store::{FencedStore, RecordBody, Records, part_of};
 use serde::{Deserialize, Serialize};
 
-const KEY: &str = RecordType::SettingsTurn.prefix();
+const KEY: &str = RecordType::RestartLock.prefix();
 
 /// Differs after a restart. An incarnation would not do, because each gateway has a new one, and a witness has none.
 pub(super) static THIS_PROCESS: LazyLock<u64> = LazyLock::new(|| RandomState::new().hash_one(std::process::id()));
 
-/// The machine that has the turn.
+/// The machine that has the lock.
 #[derive(PartialEq, Serialize, Deserialize)]
-struct Turn {
+struct RestartLock {
     node: String,
     /// `None`: the node replaces its gateway for new settings.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -26,16 +26,16 @@ struct Turn {
     settings_node: Option<String>,
 }
 
-impl RecordBody for Turn {
-    const KIND: u8 = RecordType::SettingsTurn as u8;
+impl RecordBody for RestartLock {
+    const KIND: u8 = RecordType::RestartLock as u8;
 }
 
-/// The process that is about to stop, and the end of its turn in the pair's time.
+/// The process that is about to stop, and the end of its lock in the pair's time.
 #[derive(Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub(super) struct PlannedStop {
     pub process: u64,
     pub until_ms: u64,
-    /// `None`: the drain lasts as long as the turn.
+    /// `None`: the drain lasts as long as the lock.
     pub drain_until_ms: Option<u64>,
 }
 
@@ -50,9 +50,9 @@ impl PlannedStop {
     }
 }
 
-/// Why the turn is not free.
+/// Why the lock is not free.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum Taken {
+pub(super) enum LockHeld {
     #[error("another machine has the turn to stop")]
     ForStop,
     #[error("{0} is applying new settings")]
@@ -67,23 +67,23 @@ struct Holders {
 }
 
 impl Holders {
-    fn from_record(turn: Option<&Turn>) -> Self {
-        let Some(turn) = turn else { return Self::default() };
-        match turn.stop {
-            Some(stop) => Self { stop: Some((turn.node.clone(), stop)), settings: turn.settings_node.clone() },
-            None => Self { stop: None, settings: Some(turn.node.clone()) },
+    fn from_record(lock: Option<&RestartLock>) -> Self {
+        let Some(lock) = lock else { return Self::default() };
+        match lock.stop {
+            Some(stop) => Self { stop: Some((lock.node.clone(), stop)), settings: lock.settings_node.clone() },
+            None => Self { stop: None, settings: Some(lock.node.clone()) },
         }
     }
 
-    fn into_edit(self) -> Edit<Turn> {
+    fn into_edit(self) -> Edit<RestartLock> {
         match (self.stop, self.settings) {
-            (Some((node, stop)), settings_node) => Edit::Put(Turn { node, stop: Some(stop), settings_node }),
-            (None, Some(node)) => Edit::Put(Turn { node, stop: None, settings_node: None }),
+            (Some((node, stop)), settings_node) => Edit::Put(RestartLock { node, stop: Some(stop), settings_node }),
+            (None, Some(node)) => Edit::Put(RestartLock { node, stop: None, settings_node: None }),
             (None, None) => Edit::Remove,
         }
     }
 
-    /// Frees the turns of this node whose restart is behind it. Returns whether it had one.
+    /// Frees the locks of this node whose restart is behind it. Returns whether it had one.
     fn free_used(&mut self, node: &str) -> bool {
         let stop = self.stop.take_if(|(holder, stop)| holder == node && stop.process != *THIS_PROCESS);
         let settings = self.settings.take_if(|holder| holder == node);
@@ -92,15 +92,15 @@ impl Holders {
 }
 
 fn read(store: &dyn FencedStore) -> Holders {
-    let turn = store.read(KEY).and_then(|record| part_of::<Turn, Turn>(&record).ok());
-    Holders::from_record(turn.as_ref())
+    let lock = store.read(KEY).and_then(|record| part_of::<RestartLock, RestartLock>(&record).ok());
+    Holders::from_record(lock.as_ref())
 }
 
-async fn edit(records: &Records, change: impl Fn(&mut Holders) -> Result<(), Taken>) -> Result<(), EditError<Taken>> {
-    let decide = |turn: Option<&Turn>| {
-        let before = Holders::from_record(turn);
+async fn edit(records: &Records, change: impl Fn(&mut Holders) -> Result<(), LockHeld>) -> Result<(), EditError<LockHeld>> {
+    let decide = |lock: Option<&RestartLock>| {
+        let before = Holders::from_record(lock);
         let mut holders = before.clone();
-        // A fenced node loses a turn for settings. It keeps one for a stop, because a reboot fences it, too.
+        // A fenced node loses a lock for settings. It keeps one for a stop, because a reboot fences it, too.
         holders.settings.take_if(|node| !records.store().members().iter().any(|member| *member.node == **node));
         change(&mut holders)?;
         if holders == before { Ok(Edit::Keep) } else { Ok(holders.into_edit()) }
@@ -108,7 +108,7 @@ async fn edit(records: &Records, change: impl Fn(&mut Holders) -> Result<(), Tak
     records.edit(KEY, decide).await
 }
 
-/// The machine that has the turn to stop, according to this copy of the records.
+/// The machine that has the lock to stop, according to this copy of the records.
 pub(super) fn planned_stop(store: &dyn FencedStore) -> Option<(String, PlannedStop)> {
     read(store).stop
 }
@@ -118,15 +118,15 @@ pub fn applying_settings(records: &Records) -> Option<String> {
     read(records.store().as_ref()).settings
 }
 
-/// False: the turn is taken, or there is no quorum.
+/// False: the lock is taken, or there is no quorum.
 pub(crate) async fn take_for_settings(records: &Records, node: &str) -> bool {
     let take = |holders: &mut Holders| {
         holders.free_used(node);
         if holders.stop.as_ref().is_some_and(|(_, stop)| !stop.is_overdue()) {
-            return Err(Taken::ForStop);
+            return Err(LockHeld::ForStop);
         }
         if let Some(other) = &holders.settings {
-            return Err(Taken::ForSettings(other.clone()));
+            return Err(LockHeld::ForSettings(other.clone()));
         }
         holders.settings = Some(node.to_owned());
         Ok(())
@@ -134,19 +134,19 @@ pub(crate) async fn take_for_settings(records: &Records, node: &str) -> bool {
     edit(records, take).await.is_ok()
 }
 
-/// Takes or renews the turn. A renewal never shortens it, because an earlier command may rely on it.
+/// Takes or renews the lock. A renewal never shortens it, because an earlier command may rely on it.
 pub(super) async fn take_for_stop(
     records: &Records,
     machine: &str,
     wanted: PlannedStop,
-) -> Result<(), EditError<Taken>> {
+) -> Result<(), EditError<LockHeld>> {
     let take = |holders: &mut Holders| {
         if let Some(node) = &holders.settings {
-            return Err(Taken::ForSettings(node.clone()));
+            return Err(LockHeld::ForSettings(node.clone()));
         }
         let mut stop = wanted;
         match &holders.stop {
-            Some((holder, _)) if holder != machine => return Err(Taken::ForStop),
+            Some((holder, _)) if holder != machine => return Err(LockHeld::ForStop),
             Some((_, held)) if held.process == wanted.process => {
                 stop.until_ms = held.until_ms.max(wanted.until_ms);
                 stop.drain_until_ms = Some(held.drain_end_ms().max(wanted.drain_end_ms()));
@@ -159,11 +159,11 @@ pub(super) async fn take_for_stop(
     edit(records, take).await
 }
 
-/// Ends the turn for a stop, if it is the one that is meant.
+/// Ends the lock for a stop, if it is the one that is meant.
 pub(super) async fn end_stop(
     records: &Records,
     is_meant: impl Fn(PlannedStop) -> bool,
-) -> Result<(), EditError<Taken>> {
+) -> Result<(), EditError<LockHeld>> {
     let end = |holders: &mut Holders| {
         holders.stop.take_if(|(_, stop)| is_meant(*stop));
         Ok(())
@@ -171,7 +171,7 @@ pub(super) async fn end_stop(
     edit(records, end).await
 }
 
-/// Frees the turn if this node has used it. Call it regularly while the node serves.
+/// Frees the lock if this node has used it. Call it regularly while the node serves.
 pub(crate) async fn pass_on(records: &Records, node: &str) {
     let free = |holders: &mut Holders| {
         holders.free_used(node);

@@ -12,7 +12,7 @@ use serde::Deserialize;
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
-use super::StopTurn;
+use super::StopLock;
 
 pub fn declare(table: &mut RouteTable<AdminState>) {
     // Renewals would fill the history. They are in the audit log.
@@ -41,8 +41,8 @@ impl RequestBody for NewTurn {
     request_body = NewTurn,
     responses(Executed, Refused, Failed),
 )]
-async fn take_turn(State(state): Shared, JsonBody(turn): JsonBody<NewTurn>) -> Result<Done, ApiError> {
-    state.backend().feature::<StopTurn>()?.take(turn.hold_s, turn.until_restart).await
+async fn take_turn(State(state): Shared, JsonBody(request): JsonBody<NewTurn>) -> Result<Done, ApiError> {
+    state.backend().feature::<StopLock>()?.take(request.hold_s, request.until_restart).await
 }
 
 /// End the turn of this machine, or of one that does not answer.
@@ -55,5 +55,5 @@ async fn take_turn(State(state): Shared, JsonBody(turn): JsonBody<NewTurn>) -> R
 )]
 async fn cancel_turn(State(state): Shared) -> Result<Done, ApiError> {
     let backend = state.backend();
-    backend.feature::<StopTurn>()?.cancel(&*backend).await
+    backend.feature::<StopLock>()?.cancel(&*backend).await
 }

@@ -199,7 +199,7 @@ async fn import(
     request: Request,
 ) -> Result<Json<ImportView>, ErrorResponse> {
     let config = state.backend().feature::<Users>()?.config.clone();
-    let (bytes, turn) = imports.receive(request, &config.users).await?;
+    let (bytes, permit) = imports.receive(request, &config.users).await?;
     let upload = Upload::from_file(String::new(), bytes, terms.sheet.clone(), &config.users).await;
     let Upload { bytes, sheets, notes, .. } = upload?;
     terms.encoding = terms.encoding.filter(|_| sheets.is_empty());
@@ -208,6 +208,6 @@ async fn import(
         return Err(error_response(StatusCode::CONFLICT, reason).into());
     }
     // The turn goes with the file: if the client leaves, the next import still waits until this memory is free.
-    let (view, _) = change(&state, move |contacts| Ok((contacts.import(bytes, &terms, &config)?, turn))).await?;
+    let (view, _) = change(&state, move |contacts| Ok((contacts.import(bytes, &terms, &config)?, permit))).await?;
     Ok(Json(ImportView { sheets, workbook: notes, ..view }))
 }

@@ -37,7 +37,7 @@ impl Default for ImportQueue {
 }
 
 /// The next import begins when this is dropped.
-pub(crate) struct Turn {
+pub(crate) struct ImportPermit {
     _place: OwnedSemaphorePermit,
     _running: OwnedSemaphorePermit,
 }
@@ -71,7 +71,7 @@ impl IntoResponse for NotReceived {
 
 impl ImportQueue {
     /// Waits for earlier imports, then reads the file.
-    pub(crate) async fn receive(&self, request: Request, limits: &Users) -> Result<(Vec<u8>, Turn), NotReceived> {
+    pub(crate) async fn receive(&self, request: Request, limits: &Users) -> Result<(Vec<u8>, ImportPermit), NotReceived> {
         let bytes_max = limits.file_bytes_max;
         let (head, mut body) = request.into_parts();
         // A client that has sent `Expect` waits with its file until the body is read.
@@ -89,7 +89,7 @@ impl ImportQueue {
             let bytes = timeout(UPLOAD_TIME_MAX, read(&mut body, buffer, bytes_max)).await;
             let bytes = bytes.map_err(|_| NotReceived::Incomplete)??;
             room.check_rows(&bytes, limits.users_max)?;
-            Ok((bytes, Turn { _place: place, _running: running }))
+            Ok((bytes, ImportPermit { _place: place, _running: running }))
         };
         let received = receiving.await;
         // Most clients read the answer only after they have sent everything. If we closed, they would not get it.

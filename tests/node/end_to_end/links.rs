@@ -5,7 +5,7 @@ use std::sync::{Arc, OnceLock};
 
 use lyncpin::gateway::Options;
 use lyncpin_cti::{BoxedStream, Connecting, Connector, CtiAddress};
-use lyncpin_lab::pbx::{Occurrence, PbxOptions, Request, SessionTurn};
+use lyncpin_lab::pbx::{Occurrence, PbxOptions, Request, SessionChange};
 use lyncpin_node::client::FrontEndOptions;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
@@ -71,8 +71,8 @@ pub(super) fn credentials(pbx: &mut PbxOptions) {
 }
 
 /// How often an application session took this turn, according to the PBX.
-async fn turns(rig: &super::rig::Rig, wanted: SessionTurn) -> usize {
-    let is_wanted = |description: &Occurrence| matches!(description, Occurrence::Session { turn, .. } if *turn == wanted);
+async fn turns(rig: &super::rig::Rig, wanted: SessionChange) -> usize {
+    let is_wanted = |description: &Occurrence| matches!(description, Occurrence::Session { change, .. } if *change == wanted);
     rig.history().await.iter().filter(|entry| is_wanted(&entry.kind)).count()
 }
 
@@ -127,7 +127,7 @@ fn changes_during_a_dmcc_disconnection_are_reported_afterwards() {
             alice.until(PATIENCE, |view| view.calls().is_empty().then_some(())).await.expect("the event of its end");
             one_call(&bob, &alice).await;
             assert_eq!(
-                (turns(rig, SessionTurn::Started).await, turns(rig, SessionTurn::Resumed).await),
+                (turns(rig, SessionChange::Started).await, turns(rig, SessionChange::Resumed).await),
                 (1 + round, 0)
             );
             assert_eq!(rig.asked("MonitorStart").await, 2 * (1 + round));
@@ -148,7 +148,7 @@ fn clients_keep_their_sessions_through_a_restart_of_the_aes() {
         one_call(&alice, &bob).await;
         one_call(&bob, &alice).await;
         assert_eq!((alice.remote_tag(), alice.xref()), who);
-        assert_eq!((turns(rig, SessionTurn::Started).await, rig.asked("MonitorStart").await), (2, 4));
+        assert_eq!((turns(rig, SessionChange::Started).await, rig.asked("MonitorStart").await), (2, 4));
         is_clean(&[&alice, &bob]);
     });
 }

@@ -30,13 +30,13 @@ pub enum End<'a> {
 
 /// The far ends that a channel reaches through bridges, Local pairs and dials.
 #[derive(Debug, Default)]
-pub struct Reach<'a> {
+pub struct FarEnds<'a> {
     pub ends: Vec<End<'a>>,
     /// The call passes through a conference room.
     pub has_room: bool,
 }
 
-impl<'a> Reach<'a> {
+impl<'a> FarEnds<'a> {
     pub fn parties(&self) -> impl Iterator<Item = &'a Channel> {
         self.ends.iter().filter_map(|end| if let End::Party(party) = end { Some(*party) } else { None })
     }
@@ -45,22 +45,22 @@ impl<'a> Reach<'a> {
 impl Channels {
     /// The ends of this channel's call. A ringing channel reaches its caller, but a caller does not reach ringing
     /// channels.
-    pub fn reach<'a>(&'a self, device_channel: &'a Channel) -> Reach<'a> {
-        let mut reach = Reach::default();
+    pub fn far_ends<'a>(&'a self, device_channel: &'a Channel) -> FarEnds<'a> {
+        let mut far_ends = FarEnds::default();
         let mut visited = HashSet::from([&*device_channel.id]);
         let mut open = vec![device_channel];
         while let Some(channel) = open.pop() {
-            reach.has_room |= self.bridge_kind(channel) == Some(BridgeKind::Room);
+            far_ends.has_room |= self.bridge_kind(channel) == Some(BridgeKind::Room);
             let mut neighbours = self.connected_with(channel).peekable();
             if neighbours.peek().is_none() {
-                reach.ends.push(End::DialPlan(channel));
+                far_ends.ends.push(End::DialPlan(channel));
             }
             for neighbour in neighbours {
                 if !visited.insert(&*neighbour.id) {
                     continue;
                 }
                 if neighbour.is_party() {
-                    reach.ends.push(End::Party(neighbour));
+                    far_ends.ends.push(End::Party(neighbour));
                 }
                 if let Some(half) = self.other_half(neighbour)
                     && visited.insert(&*half.id)
@@ -69,7 +69,7 @@ impl Channels {
                 }
             }
         }
-        reach
+        far_ends
     }
 
     fn connected_with<'a>(&'a self, channel: &'a Channel) -> impl Iterator<Item = &'a Channel> {
@@ -206,9 +206,9 @@ impl Channels {
         self.reaches_party(one, other) || self.reaches_party(other, one)
     }
 
-    /// Whether `to` is among the parties in the [`Self::reach`] of `from`.
+    /// Whether `to` is among the parties in the [`Self::far_ends`] of `from`.
     pub fn reaches_party(&self, from: &Channel, to: &Channel) -> bool {
-        self.reach(from).parties().any(|party| party.id == to.id)
+        self.far_ends(from).parties().any(|party| party.id == to.id)
     }
 
     /// Adds the devices whose calls may look different when this channel changes.

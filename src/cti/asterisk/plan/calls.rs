@@ -43,10 +43,10 @@ impl<'a> Planner<'a> {
     /// Only the host of a conference ends it for all. In every other call the phone could only leave.
     pub(super) fn clear_all(&self, call: &ConnectionId) -> Steps {
         let (_, channel) = self.leg(call)?;
-        let reach = self.channels.reach(channel);
+        let far_ends = self.channels.far_ends(channel);
         let is_host =
-            !reach.has_room && self.channels.bridged_with(channel).any(|member| is_join_of(&channel.id, &member.id));
-        let others = reach.parties().filter(|_| is_host).map(|party| hang_up(&party.id, NORMAL_CLEARING));
+            !far_ends.has_room && self.channels.bridged_with(channel).any(|member| is_join_of(&channel.id, &member.id));
+        let others = far_ends.parties().filter(|_| is_host).map(|party| hang_up(&party.id, NORMAL_CLEARING));
         Ok([vec![Step::Try(others.collect())], self.clear(call)?].concat())
     }
 }

@@ -42,11 +42,11 @@ impl Planner<'_> {
     /// The class of the music for the party that this channel holds. `None`: it gets no music.
     pub(super) fn music_for(&self, channel: &Channel, device: &str) -> Planned<Option<&str>> {
         let stand_in = self.channels.stand_in(channel);
-        let reach = self.channels.reach(channel);
+        let far_ends = self.channels.far_ends(channel);
         // In a conference the others go on talking, and an application needs no music.
-        let [End::Party(listener)] = reach.ends[..] else { return Ok(None) };
+        let [End::Party(listener)] = far_ends.ends[..] else { return Ok(None) };
         let can_play = self.loaded(Module::BridgeAdd).and(self.loaded(Module::Music)).is_ok();
-        if reach.has_room || !can_play || !self.can_mix(stand_in)? || stand_in.bridge.is_none() {
+        if far_ends.has_room || !can_play || !self.can_mix(stand_in)? || stand_in.bridge.is_none() {
             return Ok(None);
         }
         let classes = self.query([read_on(&listener.id, "CHANNEL(musicclass)"), setting(device, "moh_suggest")])?;

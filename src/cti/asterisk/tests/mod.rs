@@ -226,7 +226,7 @@ fn only_the_node_that_serves_a_phone_unmutes_it_after_a_hold() {
     let id = super::originated::hold_id("5101.1");
     let hold = format!("Channel: Local/hold@lyncpin-00000001;1\nChannelState: 0\nUniqueid: {id}\nLinkedid: {id}\n");
     for is_standby in [true, false] {
-        site.driver.set_lookout("1", is_standby);
+        site.driver.set_standby("1", is_standby);
         site.receive(&format!("Event: Newchannel\n{hold}\nEvent: Hangup\n{hold}Cause: 16\n\n"));
         assert_eq!(site.take_commands().contains(&"MuteAudio".to_owned()), !is_standby);
     }

@@ -150,7 +150,7 @@ impl OpenPart {
             if device_of(channel) != self.part.device {
                 continue;
             }
-            if channels.reach(channel).parties().any(|other| other.call == *remote) {
+            if channels.far_ends(channel).parties().any(|other| other.call == *remote) {
                 return Some(channel);
             }
         }
@@ -250,8 +250,8 @@ impl CallTracker {
 
     /// The caller hangs up. If it is on hold and has no other party to talk to, it has waited for the phone that holds it.
     pub fn caller_hangs_up(&mut self, caller: &Channel, channels: &Channels) {
-        let reach = channels.reach(caller);
-        if reach.has_room || reach.parties().any(|party| !channels.is_holding(party)) {
+        let far_ends = channels.far_ends(caller);
+        if far_ends.has_room || far_ends.parties().any(|party| !channels.is_holding(party)) {
             return;
         }
         let mut own = self.channels.iter().filter_map(|id| channels.get(id));
@@ -281,7 +281,7 @@ impl CallTracker {
         if is_phone || (self.has_queue && self.is_waiting) {
             return None;
         }
-        let [channels::End::DialPlan(end)] = channels.reach(caller).ends[..] else { return None };
+        let [channels::End::DialPlan(end)] = channels.far_ends(caller).ends[..] else { return None };
         (end.bridge.is_none() && channels.ringing_for(end).is_empty()).then_some((caller, end))
     }
 
@@ -397,7 +397,7 @@ impl CallTracker {
             if is_connected(channel, channels) {
                 self.connected.insert(channel.call.clone());
             }
-            if !self.sent_by.is_empty() && channels.reach(channel).has_room {
+            if !self.sent_by.is_empty() && channels.far_ends(channel).has_room {
                 self.sent_by.clear();
             }
         }
@@ -595,7 +595,7 @@ impl CallTracker {
         }
 
         // A conference room has no part that could answer.
-        if is_outgoing && leg.was_answered && self.call.answer.is_none() && channels.reach(channel).has_room {
+        if is_outgoing && leg.was_answered && self.call.answer.is_none() && channels.far_ends(channel).has_room {
             self.call.answer = Some(Answer { at: now, by: String::new() });
         }
         if !self.has_group() && !self.is_queried && self.ringing_phones() > 1 {
@@ -851,8 +851,8 @@ fn is_decided(call: &WholeCall) -> bool {
 
 /// A channel reaches its caller as soon as it is dialled, but the caller reaches it only after the dial has succeeded.
 fn is_connected(channel: &Channel, channels: &Channels) -> bool {
-    let reach = channels.reach(channel);
-    reach.has_room || reach.parties().any(|other| channels.reaches_party(other, channel))
+    let far_ends = channels.far_ends(channel);
+    far_ends.has_room || far_ends.parties().any(|other| channels.reaches_party(other, channel))
 }
 
 /// See [`OpenPart::unconfirmed_number`].

@@ -212,7 +212,7 @@ impl WholeCalls {
 
 /// A transferred caller may wait behind a Local pair.
 pub(super) fn caller_at<'a>(channel: &'a Channel, channels: &'a Channels) -> Option<&'a Channel> {
-    if channel.is_party() { Some(channel) } else { channels.reach(channels.other_half(channel)?).parties().next() }
+    if channel.is_party() { Some(channel) } else { channels.far_ends(channels.other_half(channel)?).parties().next() }
 }
 
 /// `5101` of `PJSIP/5101`, or of FreePBX's `Local/5101@from-queue/n`.

@@ -271,11 +271,11 @@ impl WholeCalls {
     fn connected_call(&self, call: &CallId, channels: &Channels) -> Option<CallId> {
         for id in &self.trackers.get(call)?.channels {
             let Some(channel) = channels.get(id) else { continue };
-            let reach = channels.reach(channel);
-            if reach.has_room {
+            let far_ends = channels.far_ends(channel);
+            if far_ends.has_room {
                 continue;
             }
-            for party in reach.parties() {
+            for party in far_ends.parties() {
                 if let Some(member) = self.members.get(&party.id)
                     && member.call != *call
                 {

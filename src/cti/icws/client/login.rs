@@ -8,7 +8,7 @@ use hyper::StatusCode;
 use hyper::header::{HeaderMap, SET_COOKIE};
 use lyncpin_cluster::runtime::boxed::spawn_task;
 use lyncpin_proto::config::SecretError;
-use lyncpin_proto::machine::link::Rest;
+use lyncpin_proto::machine::link::LoginBackoff;
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 use tokio::sync::{Semaphore, oneshot};
@@ -31,7 +31,7 @@ pub(super) struct Refusals(Mutex<HashMap<String, Refused>>);
 
 struct Refused {
     account: Account,
-    rest: Rest,
+    rest: LoginBackoff,
     until: Instant,
 }
 

@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use clap::Args;
 use lyncpin_admin::{NodeView, OPERATOR_HEADER};
-use lyncpin_node::countdown::Countdown;
+use lyncpin_node::countdown::StallTimer;
 use lyncpin_node::transport::is_about_certificate;
 use lyncpin_proto::config::{SecretError, SecretSource, load, pem};
 use lyncpin_proto::text::plural::counted;
@@ -218,13 +218,13 @@ impl Call {
         let (sender, response) = mpsc::sync_channel(1);
         // Err: the command has given up.
         std::thread::spawn(move || drop(sender.send(request.send_empty())));
-        let mut countdown = Countdown::begin();
-        while countdown.stalled_for() < TIMEOUT {
+        let mut stall_timer = StallTimer::begin();
+        while stall_timer.stalled_for() < TIMEOUT {
             if let Ok(sent) = response.recv_timeout(PROGRESS_INTERVAL) {
                 return self.value(&mut sent.map_err(|error| self.unreachable(&error))?);
             }
             if let Ok(NodeView { name, service: Some(service), .. }) = self.get("/api/v1/node").and_then(super::read) {
-                countdown.observe(service.sessions);
+                stall_timer.observe(service.sessions);
                 // Err: the move does not depend on its display.
                 let _ = writeln!(
                     io::stderr(),

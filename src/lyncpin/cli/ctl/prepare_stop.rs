@@ -1,12 +1,12 @@
 //! `lyncpin ctl prepare-stop`: exits with 0 only if this machine may stop, and no other one will.
 //!
 //! ```text
-//! check ─▶ take the turn ─▶ check ─▶ drain ─▶ check ─▶ keep it until a restart ──▶ check
+//! check ─▶ take the lock ─▶ check ─▶ drain ─▶ check ─▶ keep it until a restart ──▶ check
 //!   ▲                                                                                │
 //!   └────────────────────── after any obstacle, until --timeout ─────────────────────┘
 //! ```
 //!
-//! Until the last step, the turn is a short lease that this process renews. So however the command is ended, the turn and
+//! Until the last step, the lock is a short lease that this process renews. So however the command is ended, the lock and
 //! the drain end soon after it.
 
 use std::io::{self, Write};
@@ -20,7 +20,7 @@ use lyncpin_admin::stop::{self, Stop};
 use lyncpin_admin::{ClusterView, Done, NodeView, SeenNode};
 use lyncpin_cluster::wire::{OUTDATED_REMEDY, is_outdated};
 use lyncpin_proto::config::load;
-use lyncpin_site::turn::{BALANCER_DELAY, HOLD_MAX, TurnError};
+use lyncpin_site::turn::{BALANCER_DELAY, HOLD_MAX, RestartLockError};
 use serde_json::json;
 
 use super::{Call, Failed, Method, NodeOptions, print_json, printable, read};
@@ -49,7 +49,7 @@ pub(crate) struct PrepareStop {
 impl PrepareStop {
     pub(super) fn execute(&self, node: &NodeOptions, as_json: bool, out: &mut impl Write) -> Result<(), Failed> {
         if self.hold > HOLD_MAX {
-            return Err(Failed::Reason(TurnError::Length.to_string()));
+            return Err(Failed::Reason(RestartLockError::Length.to_string()));
         }
         let call = Call::new(node)?;
         let done = if self.cancel { read(call.send(Method::Delete, TURN, &[])?)? } else { self.wait(call)? };
@@ -101,7 +101,7 @@ impl Machine {
             return Ok(Done::new(format!("{name} is the only machine: its users have no service while it is stopped")));
         }
         let drained = self.with_lease(|| self.drain())?;
-        self.keep_turn(hold)?;
+        self.keep_lock(hold)?;
         self.confirm(drained)
     }
 
@@ -131,25 +131,25 @@ impl Machine {
         }
     }
 
-    fn take_turn(&self, hold: Duration) -> Result<(), Failed> {
+    fn take_lock(&self, hold: Duration) -> Result<(), Failed> {
         self.call.send(Method::Post, TURN, json!({ "hold_s": hold.as_secs() }).to_string().as_bytes()).map(drop)
     }
 
-    /// Keeps the turn until the restart.
-    fn keep_turn(&self, hold: Duration) -> Result<(), Failed> {
+    /// Keeps the lock until the restart.
+    fn keep_lock(&self, hold: Duration) -> Result<(), Failed> {
         let turn = json!({ "hold_s": hold.as_secs(), "until_restart": true });
         self.call.send(Method::Post, TURN, turn.to_string().as_bytes()).map(drop)
     }
 
-    /// Takes the turn, and renews it during this work.
+    /// Takes the lock, and renews it during this work.
     fn with_lease(&self, work: impl FnOnce() -> Result<Done, Failed>) -> Result<Done, Failed> {
-        self.take_turn(LEASE)?;
+        self.take_lock(LEASE)?;
         thread::scope(|scope| {
             let (_working, ended) = mpsc::sync_channel::<()>(0);
             scope.spawn(move || {
                 while ended.recv_timeout(RENEWAL_INTERVAL) == Err(RecvTimeoutError::Timeout) {
                     // Err: if the lease expires, the drain ends, which the last check finds.
-                    let _ = self.take_turn(LEASE);
+                    let _ = self.take_lock(LEASE);
                 }
             });
             work()

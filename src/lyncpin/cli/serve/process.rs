@@ -105,7 +105,7 @@ impl Process {
             serve_phone_page(&mut self.admin, &config.phone_page, users_file.copies().cloned()).await?;
         }
         let address = config.pair_address.ip;
-        self.admin.pair_address.send_if_modified(|present| std::mem::replace(present, address) != address);
+        self.admin.virtual_ip.send_if_modified(|present| std::mem::replace(present, address) != address);
 
         let options = Options { arbiters: self.threads, ..Options::default() };
         let start = Gateway::start_as(&mut self.membership, config.clone(), users_file.clone(), options);

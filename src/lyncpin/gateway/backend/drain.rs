@@ -20,7 +20,7 @@ use lyncpin_node::actor::tasks::has_panicked;
 use lyncpin_node::runtime::spawn_task;
 use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_proto::text::plural::counted;
-use lyncpin_site::turn::{StopTurn, applying_settings, contacts};
+use lyncpin_site::turn::{StopLock, applying_settings, contacts};
 use parking_lot::Mutex;
 use tracing::warn;
 
@@ -105,8 +105,8 @@ impl NodeBackend {
 
     /// Whether the next gateway must start drained. The drain of a turn to stop is over when new settings apply.
     pub(crate) fn has_lasting_drain(&self) -> bool {
-        let turn = (self as &dyn Backend).feature::<StopTurn>();
-        self.node.is_draining() && !turn.is_ok_and(|turn| turn.covers_drain())
+        let stop_lock = (self as &dyn Backend).feature::<StopLock>();
+        self.node.is_draining() && !stop_lock.is_ok_and(|stop_lock| stop_lock.covers_drain())
     }
 
     /// Whether an administrator has drained the other node.
@@ -288,7 +288,7 @@ impl NodeBackend {
 
         // Meanwhile new sign-ins are still accepted here.
         let successor = self.successor_or_move_calls(pair).await?;
-        let yielded = match &self.features.pair_address {
+        let yielded = match &self.features.virtual_ip {
             Some(address) if is_wanted() => Some(address.yield_address().await),
             _ => None,
         };

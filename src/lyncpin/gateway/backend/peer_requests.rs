@@ -12,9 +12,9 @@ use lyncpin_node::logging::AUDIT;
 use lyncpin_node::runtime::{spawn_blocking, spawn_task};
 use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_node::store::peers::Peers;
-use lyncpin_site::pair_address::rehearsal::Rehearsal;
+use lyncpin_site::pair_address::rehearsal::FailoverTest;
 use lyncpin_site::phone_page;
-use lyncpin_site::turn::{StopTurn, contacts};
+use lyncpin_site::turn::{StopLock, contacts};
 use serde_json::value::RawValue;
 use tracing::info;
 
@@ -50,13 +50,13 @@ async fn answer(backend: Arc<NodeBackend>, from: String, request: Box<RawValue>)
             let pair = backend.pair()?;
             encode_reply(&contacts::silent_machines(pair).await)
         }
-        AdminRequest::Turn(request) => {
-            let turn = (&*backend as &dyn Backend).feature::<StopTurn>()?;
-            encode_reply(&turn.answer(&from, request).await)
+        AdminRequest::RestartLock(request) => {
+            let stop_lock = (&*backend as &dyn Backend).feature::<StopLock>()?;
+            encode_reply(&stop_lock.answer(&from, request).await)
         }
-        AdminRequest::Rehearsal(step) => {
-            let rehearsal = (&*backend as &dyn Backend).feature::<Rehearsal>()?;
-            encode_reply(&spawn_task(async move { rehearsal.answer(step).await }).await?)
+        AdminRequest::FailoverTest(step) => {
+            let failover_test = (&*backend as &dyn Backend).feature::<FailoverTest>()?;
+            encode_reply(&spawn_task(async move { failover_test.answer(step).await }).await?)
         }
     }
 }

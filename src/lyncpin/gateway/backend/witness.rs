@@ -23,7 +23,7 @@ use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::config::Config;
 use lyncpin_site::pair_address::name_test::NameTest;
 use lyncpin_site::setup::renewal::Renewal;
-use lyncpin_site::turn::StopTurn;
+use lyncpin_site::turn::StopLock;
 
 use super::cluster_status::{NodeStatusSource, cluster_view, node_view};
 use super::voter_alerts::voter_alerts;
@@ -43,7 +43,7 @@ pub struct WitnessBackend {
     renewal: Option<Renewal>,
     name_test: Arc<NameTest>,
     file_checks: FileChecks,
-    turn: Arc<StopTurn>,
+    stop_lock: Arc<StopLock>,
     status: Arc<PublishedStatus>,
     /// It has only the starts and stops of the witness.
     history: Arc<History>,
@@ -58,7 +58,7 @@ impl WitnessBackend {
         let renewal = Renewal::new(config, Some(&pair), &certificates);
         let file_checks = FileChecks::new(config, alerts.reported.clone());
         let name_test = Arc::new(NameTest::new(config, pair.clone()));
-        let turn = Arc::new(StopTurn::for_witness(pair.clone()));
+        let stop_lock = Arc::new(StopLock::for_witness(pair.clone()));
         let backend = Arc::new(Self {
             pair,
             certificates,
@@ -66,7 +66,7 @@ impl WitnessBackend {
             renewal,
             name_test,
             file_checks,
-            turn,
+            stop_lock,
             status: Arc::default(),
             history: Arc::new(crate::gateway::history::open(config, true)),
             started_at: Instant::now(),
@@ -83,7 +83,7 @@ impl WitnessBackend {
             never = self.renew() => never,
             never = self.name_test.follow_nodes() => never,
             never = self.name_test.clone().run() => never,
-            never = self.turn.clone().run() => never,
+            never = self.stop_lock.clone().run() => never,
             never = restarts::report_of_witness(self.history.clone(), &self.alerts.reported) => never,
         }
     }
@@ -166,7 +166,7 @@ impl Backend for WitnessBackend {
     fn find_feature(&self, kind: TypeId) -> Result<Arc<dyn Any + Send + Sync>, ApiError> {
         match kind {
             _ if kind == TypeId::of::<PublishedStatus>() => Ok(self.status.clone()),
-            _ if kind == TypeId::of::<StopTurn>() => Ok(self.turn.clone()),
+            _ if kind == TypeId::of::<StopLock>() => Ok(self.stop_lock.clone()),
             _ if kind == TypeId::of::<ReadTokens>() => Ok(Arc::new(ReadTokens::from_voter(&self.pair))),
             _ if kind == TypeId::of::<ClusterNode>() => Ok(Arc::new(self.pair.clone())),
             _ => Err(Refusal::ServesNoUsers.into()),

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use lyncpin_proto::id::SessionId;
-use lyncpin_proto::machine::server_choice::{LinkHealth, Seeker};
+use lyncpin_proto::machine::server_choice::{LinkHealth, Requester};
 use lyncpin_proto::machine::session::Session;
 use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
@@ -87,7 +87,7 @@ impl<'a> SessionPhone<'a> {
             return Err(Following::Followed);
         }
 
-        let replacement = phone_links::replacement(node, &outline.appearance, &outline.link, Seeker::Resumed);
+        let replacement = phone_links::replacement(node, &outline.appearance, &outline.link, Requester::Resumed);
         let Some(link) = replacement.or(node.links.by_name(&outline.link)) else { return Err(Following::Pending) };
         Ok(Self {
             link,

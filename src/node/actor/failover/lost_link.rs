@@ -39,17 +39,17 @@ pub(crate) async fn run(node: &Arc<Node>, link: &LinkEntry) -> ! {
     }
     loop {
         let now = node.clock.now();
-        let reach = link.observe(now);
+        let reachability = link.observe(now);
         let siblings = Vec::from_iter(node.links.siblings(link).map(|sibling| sibling.observe(now)));
         let leave_after_ms = link.leave_after_ms();
-        if reach.needs_heartbeat(&siblings, leave_after_ms) {
+        if reachability.needs_heartbeat(&siblings, leave_after_ms) {
             link.check_soon(LinkCheck::Probe);
         }
-        if reach.yields_to_any(&siblings, leave_after_ms) && node.may_act() {
+        if reachability.yields_to_any(&siblings, leave_after_ms) && node.may_act() {
             leave(node, link).await;
         }
 
-        if !reach.is_served() && !link.is_given_up() && node.links.has_alternative(link, u64::MAX) {
+        if !reachability.is_served() && !link.is_given_up() && node.links.has_alternative(link, u64::MAX) {
             sleep(SHORT_PAUSE).await;
         } else {
             polls::pause(CHECK_INTERVAL).await;
@@ -65,7 +65,7 @@ async fn leave(node: &Arc<Node>, link: &LinkEntry) {
     }
     link.give_up();
     if link.is_separate_server() {
-        separate_server::make_up_for(node, link).await;
+        separate_server::retry_or_fail_over(node, link).await;
     }
 
     let sessions = sessions_of(node, link).await;

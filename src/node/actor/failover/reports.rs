@@ -39,7 +39,7 @@ pub(crate) fn answer(node: &Node, other: &Report) -> Report {
 /// The reports of the other nodes that answer, with their names.
 pub(super) async fn of_others(node: &Node) -> Vec<(String, Report)> {
     let Some(peers) = node.peers.as_deref() else { return Vec::new() };
-    let request = &PeerRequest::Reach(local_report(node));
+    let request = &PeerRequest::Reachability(local_report(node));
     let requests = peers.other_data_nodes().into_iter().map(|name| async move {
         let report = call(peers, &name, request, &[], RESPONSE_TIMEOUT).await.ok()?;
         Some((name, report))

@@ -8,7 +8,7 @@
 
 use std::sync::Arc;
 
-use lyncpin_proto::machine::handover::Reach;
+use lyncpin_proto::machine::handover::Reachability;
 
 use super::following::{Answer, FollowRequest};
 use super::handover::record_later;
@@ -23,14 +23,14 @@ use crate::actor::peer_request::{PeerRequest, call};
 const GONE_AFTER_MS: u64 = 30_000;
 
 /// Must be repeated each second while the link is lost.
-pub(super) async fn make_up_for(node: &Arc<Node>, lost: &LinkEntry) {
+pub(super) async fn retry_or_fail_over(node: &Arc<Node>, lost: &LinkEntry) {
     lost.check_soon(LinkCheck::Retry);
     let (other, steady_links) = standby_with_links(node).await.unwrap_or_default();
     let is_reached = steady_links.contains(&lost.name);
     node.call_feed.other_node_reaches(&lost.name, is_reached);
     if !is_reached {
         let now = node.clock.now();
-        if let Reach::Lost { for_ms: for_ms @ GONE_AFTER_MS.. } = lost.observe(now) {
+        if let Reachability::Lost { for_ms: for_ms @ GONE_AFTER_MS.. } = lost.observe(now) {
             node.call_feed.server_is_gone(&lost.name, &lost.system, for_ms);
         }
     } else if node.links.siblings(lost).all(|link| !link.is_up() || steady_links.contains(&link.name)) {

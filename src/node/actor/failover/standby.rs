@@ -14,7 +14,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use lyncpin_proto::id::SessionId;
-use lyncpin_proto::machine::server_choice::{Presence, Seeker, Topology};
+use lyncpin_proto::machine::server_choice::{Presence, Requester, Topology};
 use tokio::sync::mpsc;
 use tracing::warn;
 
@@ -180,7 +180,7 @@ impl Round {
             }
             let monitor = system.last_link(device);
             let to =
-                system.choose(device, Seeker::Standby { session: link, monitor }, hash).map_or(link, |to| to.position);
+                system.choose(device, Requester::Standby { session: link, monitor }, hash).map_or(link, |to| to.position);
             match monitor {
                 Some(from) if from != to => round.moving.push(Move { sessions: sessions.to_vec(), from, to }),
                 _ => round.place(node, sessions, to),

@@ -11,7 +11,7 @@ use futures_util::future::{join, join_all};
 use futures_util::stream::FuturesUnordered;
 use lyncpin_proto::id::{CALL_PREFIX, SessionId};
 use lyncpin_proto::machine::input::Retire;
-use lyncpin_proto::machine::server_choice::Seeker;
+use lyncpin_proto::machine::server_choice::Requester;
 use tokio::time::Instant;
 use tracing::{info, warn};
 
@@ -24,7 +24,7 @@ use crate::actor::node::call_service::{CallReader, CallStage};
 use crate::actor::node::last_takeover::Takeover;
 use crate::actor::node::takeovers::Lost;
 use crate::actor::{record, router};
-use crate::countdown::Countdown;
+use crate::countdown::StallTimer;
 use crate::runtime::{self, polls};
 use crate::store::peers::Peers;
 use crate::store::{Incarnation, Notice, Records, Watch, Watched};
@@ -156,7 +156,7 @@ fn find_unserved(node: &Node, summaries: &SharedSummaries) -> Unserved {
         unserved(&node.records, &mut summaries.lock(), calls, is_served, |id, outline| outline.phone(node, id));
     for phone in &mut found.phones {
         let system = node.links.system_of(node.links.at(phone.link));
-        if let Some(link) = system.choose(&phone.device, Seeker::Resumed(phone.link), phone.hash) {
+        if let Some(link) = system.choose(&phone.device, Requester::Resumed(phone.link), phone.hash) {
             phone.link = link.position;
         }
     }
@@ -239,14 +239,14 @@ async fn record_when_served(node: &Node, peers: &dyn Peers, lost: Lost, unserved
 /// Waits while the links catch up with their phones. Returns the last time at which one was not monitored.
 async fn until_monitored(node: &Node) -> Instant {
     let started_at = Instant::now();
-    let mut countdown = Countdown::begin();
+    let mut stall_timer = StallTimer::begin();
     let mut unmonitored_at = started_at;
-    while countdown.stalled_for() < STALLED_AFTER && started_at.elapsed() < MONITORS_TIMEOUT {
+    while stall_timer.stalled_for() < STALLED_AFTER && started_at.elapsed() < MONITORS_TIMEOUT {
         // The sleep comes first, because a session that has just started has not asked its link yet.
         tokio::time::sleep(MONITORS_POLL).await;
         match node.links.unmonitored_phones() {
             0 => break,
-            left => countdown.observe(left),
+            left => stall_timer.observe(left),
         }
         unmonitored_at = Instant::now();
     }

@@ -15,7 +15,7 @@ use crate::actor::node::flows::FlowHandle;
 use crate::actor::node::recent_attempts::is_own_client;
 use crate::actor::router;
 use crate::actor::router::relay;
-use crate::transport::{Patient, Stream};
+use crate::transport::{SlowPeerStream, Stream};
 
 /// The kernel's time-out for a slow peer. The flow's own one usually comes first.
 const KERNEL_TIMEOUT: Duration = Duration::from_millis(WRITE_TIMEOUT_MS + 5_000);
@@ -61,7 +61,7 @@ pub(super) async fn run_connection(node: Arc<Node>, stream: Stream, handle: Flow
     let close_guard = DropGuard::new(handle.id, |flow| relay::flow_closed(&node, flow, true));
     // The handle of a connection that was opened ahead has no local address, even if it is a socket.
     let is_socket = stream.local_address().is_some();
-    let mut stream = Patient::new(stream.behind(node.sip_gate()), KERNEL_TIMEOUT);
+    let mut stream = SlowPeerStream::new(stream.behind(node.sip_gate()), KERNEL_TIMEOUT);
     let on_message = |message| receive(&node, &handle, is_socket, message);
     let end = flow::run(&mut stream, &handle, node.flow_options, &node.tap, on_message).await;
 

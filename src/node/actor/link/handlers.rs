@@ -12,9 +12,9 @@ use lyncpin_proto::machine::link::{DownReason, Input, LinkState, InvokeId};
 
 use super::LinkActor;
 use super::connection::{Arrived, Ended, Opened};
-use super::phones::Occasion;
+use super::phones::MonitorReason;
 use crate::actor::messages::{
-    Announce, ToCentre, QueryPhones, QuerySessions, Bind, EndStandby, Follow, FromLink, HasCalls, Hurry, Invoke, Lease,
+    Announce, ToCentre, QueryPhones, QuerySessions, Bind, EndStandby, Follow, FromLink, HasCalls, Prioritise, Invoke, Lease,
     PHONE_TEST, Phone, Prepare, Purpose, Recovered, Release, Synchronise, Unbind,
 };
 use crate::actor::node::link_status::{QueryStatus, DrainLink, LinkStatus, StartLink};
@@ -49,7 +49,7 @@ impl LinkActor {
         session: &SessionId,
         request_id: RequestId,
         object: &MonitorObject,
-        occasion: Occasion,
+        reason: MonitorReason,
         known_calls: &[String],
     ) {
         let result = match object {
@@ -59,7 +59,7 @@ impl LinkActor {
                 let has_calls = self.sessions.of_mut(session).is_some_and(|bound| bound.has_calls);
                 self.sessions.remove_unsubscribed(session);
                 self.phones.replay_calls(session, device, known_calls);
-                return self.phones.subscribe(session, request_id, device, occasion, has_calls, self.clock.now());
+                return self.phones.subscribe(session, request_id, device, reason, has_calls, self.clock.now());
             }
         };
         self.deliver(session, FromLink::Completed { request_id, result });
@@ -129,10 +129,10 @@ impl Handler<HasCalls> for LinkActor {
     }
 }
 
-impl Handler<Hurry> for LinkActor {
+impl Handler<Prioritise> for LinkActor {
     type Result = ();
 
-    fn handle(&mut self, Hurry { session }: Hurry, ctx: &mut Self::Context) {
+    fn handle(&mut self, Prioritise { session }: Prioritise, ctx: &mut Self::Context) {
         if self.machine.state() == LinkState::Up {
             self.notify_up(&session);
             self.phones.hurry(&session, self.clock.now());
@@ -167,8 +167,8 @@ impl Handler<Invoke> for LinkActor {
         let now = self.clock.now();
         match service {
             Service::MonitorStart { object, .. } => {
-                let occasion = if session.as_str() == PHONE_TEST { Occasion::Test } else { Occasion::SignIn };
-                self.subscribe(&session, request_id, &object, occasion, &[]);
+                let reason = if session.as_str() == PHONE_TEST { MonitorReason::Test } else { MonitorReason::SignIn };
+                self.subscribe(&session, request_id, &object, reason, &[]);
             }
             Service::MonitorStop { xref } => {
                 self.phones.unsubscribe(&session, &xref, now);
@@ -191,8 +191,8 @@ impl Handler<Synchronise> for LinkActor {
 
     fn handle(&mut self, request: Synchronise, ctx: &mut Self::Context) {
         if let Service::MonitorStart { object, .. } = &request.service {
-            let occasion = if request.is_sign_in { Occasion::SignIn } else { Occasion::Recovery };
-            self.subscribe(&request.session, request.request_id, object, occasion, &request.known_calls);
+            let reason = if request.is_sign_in { MonitorReason::SignIn } else { MonitorReason::Recovery };
+            self.subscribe(&request.session, request.request_id, object, reason, &request.known_calls);
         } else if self.is_up_for(&request.session) {
             self.phones.query(request);
         } else {

@@ -165,7 +165,7 @@ impl LinkActor {
                 Notice::Presence(device) => (self.on_presence)(&device, self.phones.presence(&device)),
                 Notice::Wake(session) if session.as_str() == TRIAL => {}
                 Notice::Wake(session) => (self.wake_session)(&session),
-                Notice::Served { xref, is_served } => self.driver.set_lookout(&xref, !is_served),
+                Notice::Served { xref, is_served } => self.driver.set_standby(&xref, !is_served),
                 Notice::MonitorLimit => (self.on_monitor_limit)(),
                 Notice::StandbyRefused(result) => self.report_standby_refusal(&result),
             }

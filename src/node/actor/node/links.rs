@@ -9,7 +9,7 @@ use arc_swap::{ArcSwap, ArcSwapOption};
 use lyncpin_proto::config::LINKS_MAX;
 use lyncpin_proto::csta::Features;
 use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::handover::{Handover, Reach, Track};
+use lyncpin_proto::machine::handover::{Handover, Reachability, Track};
 use lyncpin_proto::machine::link::Contact;
 use lyncpin_proto::machine::server_choice::LinkHealth;
 use lyncpin_proto::machine::whole_call::FrontDesk;
@@ -21,7 +21,7 @@ use super::link_status::{QueryStatus, LinkCheck};
 use super::phone_links::PhoneLinks;
 use super::service_results::ServiceResults;
 use crate::actor::messages::{
-    Announce, ToCentre, QueryPhones, QuerySessions, Bind, EndStandby, Follow, HasCalls, Hurry, Invoke, Lease, PhoneState,
+    Announce, ToCentre, QueryPhones, QuerySessions, Bind, EndStandby, Follow, HasCalls, Prioritise, Invoke, Lease, PhoneState,
     Prepare, Recovered, Release, Synchronise, Unbind,
 };
 
@@ -46,7 +46,7 @@ pub(crate) struct TableMail {
     pub follow: Recipient<Follow>,
     pub announce: Recipient<Announce>,
     pub synchronise: Recipient<Synchronise>,
-    pub hurry: Recipient<Hurry>,
+    pub hurry: Recipient<Prioritise>,
     pub phones: Recipient<QueryPhones>,
     pub sessions: Recipient<QuerySessions>,
     pub release: Recipient<Release>,
@@ -201,18 +201,18 @@ impl LinkEntry {
     }
 
     /// Adds the link's present state to its history.
-    pub(crate) fn observe(&self, now: Timestamp) -> Reach {
+    pub(crate) fn observe(&self, now: Timestamp) -> Reachability {
         let mut track = self.track.lock();
         let track = track.get_or_insert_with(|| Track::new(now));
         let contact = self.contact();
         track.observe(contact, now);
-        let reach = track.reach(now);
-        self.is_silent.store(contact.is_some() && !reach.is_served(), Ordering::Relaxed);
+        let reachability = track.reachability(now);
+        self.is_silent.store(contact.is_some() && !reachability.is_served(), Ordering::Relaxed);
         self.is_held_down.store(track.is_held_down(now), Ordering::Relaxed);
-        if reach.is_served() {
+        if reachability.is_served() {
             self.is_given_up.store(false, Ordering::Relaxed);
         }
-        reach
+        reachability
     }
 
     /// As of the last [`Self::observe`].
@@ -466,7 +466,7 @@ impl Links {
 
 #[cfg(test)]
 mod tests {
-    use lyncpin_proto::machine::server_choice::Seeker;
+    use lyncpin_proto::machine::server_choice::Requester;
 
     use super::*;
 
@@ -498,7 +498,7 @@ mod tests {
         let links = Links::new([link("a1", None), link("a2", None), link("p1", Some("plant"))]).expect("three links");
         let instead_of = |name: &str| {
             let present = links.position(name).expect("a link");
-            let chosen = links.system(None)?.choose("", Seeker::Running(present), 0);
+            let chosen = links.system(None)?.choose("", Requester::Running(present), 0);
             chosen.filter(|link| link.position != present).map(|link| link.name.clone())
         };
         let of = |name: &str| links.by_name(name).expect("a link");

@@ -10,7 +10,7 @@ use std::sync::{Arc, Weak};
 use lyncpin_proto::config::LINKS_MAX;
 use lyncpin_proto::id::SessionId;
 use lyncpin_proto::machine::directory::Appearance;
-use lyncpin_proto::machine::server_choice::{self, LinkHealth, Presence, Seeker, Server, Topology};
+use lyncpin_proto::machine::server_choice::{self, LinkHealth, Presence, Requester, Server, Topology};
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
@@ -33,14 +33,14 @@ pub(crate) fn replacement<'a>(
     node: &'a Node,
     phone: &Appearance,
     present: &str,
-    seeker: fn(usize) -> Seeker,
+    requester: fn(usize) -> Requester,
 ) -> Option<&'a Arc<LinkEntry>> {
     let system = node.links.system(phone.system.as_deref())?;
     let mut chosen = None;
     if system.has_choice() {
         // A link that is not configured any more cannot be kept.
-        let seeker = node.links.position(present).map_or(Seeker::New, seeker);
-        chosen = system.choose(&node.session_config.load().device_id(phone), seeker, phone.phone_hash());
+        let requester = node.links.position(present).map_or(Requester::New, requester);
+        chosen = system.choose(&node.session_config.load().device_id(phone), requester, phone.phone_hash());
     }
     Some(chosen.unwrap_or(&system.links[0])).filter(|link| link.name != present)
 }
@@ -117,35 +117,35 @@ impl PhoneLinks {
     /// The link for a new session whose phone is not known here. If no link is up, that is the first one.
     pub fn for_new_session(&self) -> &Arc<LinkEntry> {
         let turn = self.turn.fetch_add(1, Ordering::Relaxed);
-        self.choose("", Seeker::New, turn).unwrap_or(&self.links[0])
+        self.choose("", Requester::New, turn).unwrap_or(&self.links[0])
     }
 
     /// The link for a phone that a session or a monitor of this node has already. A further session shares that monitor.
     pub fn known_link(&self, device: &str) -> Option<&Arc<LinkEntry>> {
         let servers = self.servers();
-        let seeker = {
+        let requester = {
             let places = self.places.lock();
             let place = places.all.get(device)?;
             match place.users().find(|user| servers[user.link].answers()) {
-                Some(user) => Seeker::Running(user.link),
-                None if place.is_reported() => Seeker::New,
+                Some(user) => Requester::Running(user.link),
+                None if place.is_reported() => Requester::New,
                 None => return None,
             }
         };
-        self.choose(device, seeker, 0)
+        self.choose(device, requester, 0)
     }
 
     /// See [`server_choice::choose`]. `turn` must be the same for each choice about one phone, so that a session finds the
     /// monitor that was prepared for it.
-    pub fn choose(&self, device: &str, seeker: Seeker, turn: u64) -> Option<&Arc<LinkEntry>> {
+    pub fn choose(&self, device: &str, requester: Requester, turn: u64) -> Option<&Arc<LinkEntry>> {
         let presence = self.places.lock().all.get(device).map(|place| place.presence).unwrap_or_default();
         let mut servers = with_presence(self.servers(), presence);
-        if matches!(seeker, Seeker::Standby { .. }) {
+        if matches!(requester, Requester::Standby { .. }) {
             for link in self.links.iter().filter(|link| !link.spreads_standby()) {
                 servers[link.position] = Server::default();
             }
         }
-        let chosen = server_choice::choose(self.topology(), &servers, seeker, turn)?;
+        let chosen = server_choice::choose(self.topology(), &servers, requester, turn)?;
         self.links.iter().find(|link| link.position == chosen)
     }
 
@@ -253,7 +253,7 @@ impl PhoneLinks {
         let (mut served, mut unserved) = ([0; LINKS_MAX], 0);
         for place in self.places.lock().all.values() {
             let servers = with_presence(servers, place.presence);
-            match server_choice::choose(Topology::Separate, &servers, Seeker::New, 0) {
+            match server_choice::choose(Topology::Separate, &servers, Requester::New, 0) {
                 Some(link) if servers[link].serves() => served[link] += 1,
                 _ => unserved += 1,
             }
@@ -275,7 +275,7 @@ impl Review {
             // The sessions of a cluster's lost link first look for their standby monitors at the other node.
             let is_leaving = topology == Topology::Cluster && own.link == LinkHealth::Lost;
             if !is_leaving
-                && server_choice::choose(topology, &servers, Seeker::Running(user.link), 0) != Some(user.link)
+                && server_choice::choose(topology, &servers, Requester::Running(user.link), 0) != Some(user.link)
             {
                 self.misplaced.push(user);
             }

@@ -6,7 +6,7 @@ use tokio::sync::oneshot;
 
 use super::SessionActor;
 use super::mail::Mail;
-use crate::actor::messages::{FromLink, Hurry, SessionNotice, StopForSwitchover, StopOutcome};
+use crate::actor::messages::{FromLink, Prioritise, SessionNotice, StopForSwitchover, StopOutcome};
 use crate::actor::node::hops::DeliveryStatus;
 use crate::actor::node::session_handle::Inbound;
 use crate::actor::router;
@@ -86,7 +86,7 @@ impl SessionActor {
         }
         if let Some(mail) = &self.table {
             // Err: the link's mailbox is full. The session recovers in its turn.
-            let _ = mail.hurry.try_send(Hurry { session: self.session.id.clone() });
+            let _ = mail.hurry.try_send(Prioritise { session: self.session.id.clone() });
         }
     }
 }

@@ -10,7 +10,7 @@ use lyncpin_proto::csta::{Event, EventBody, Failure, Outcome, Service};
 use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::input::Input;
 use lyncpin_proto::machine::profile::is_phone_page;
-use lyncpin_proto::machine::server_choice::Seeker;
+use lyncpin_proto::machine::server_choice::Requester;
 use lyncpin_proto::machine::session::{Session, outdate_message_lamp};
 use lyncpin_proto::machine::{deadline, named_server};
 use lyncpin_proto::sip::Message;
@@ -102,7 +102,7 @@ impl SessionActor {
     }
 
     fn better_link(&self) -> Option<Arc<LinkEntry>> {
-        phone_links::replacement(&self.node, &self.session.appearance, &self.session.link, Seeker::Running).cloned()
+        phone_links::replacement(&self.node, &self.session.appearance, &self.session.link, Requester::Running).cloned()
     }
 
     /// The link that gets a refused command. With these failures, a separate server has not rung the phone or changed a

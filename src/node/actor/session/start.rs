@@ -7,7 +7,7 @@ use lyncpin_cluster::runtime::check_in_simulation;
 use lyncpin_proto::id::SessionId;
 use lyncpin_proto::machine::input::Retire;
 use lyncpin_proto::machine::routing::SignInResult;
-use lyncpin_proto::machine::server_choice::Seeker;
+use lyncpin_proto::machine::server_choice::Requester;
 use lyncpin_proto::machine::session::{Context, Session};
 use tracing::error;
 
@@ -50,7 +50,7 @@ pub fn start(node: &Arc<Node>, id: &SessionId, starter: Starter) {
     let version = loaded.version;
     let node = node.clone();
     session.begin_as_recorded();
-    if let Some(other) = phone_links::replacement(&node, &session.appearance, &session.link, Seeker::Resumed) {
+    if let Some(other) = phone_links::replacement(&node, &session.appearance, &session.link, Requester::Resumed) {
         // An earlier actor of this session may still be bound.
         unbind(&node, &session);
         link_change::move_to(&mut session, other);

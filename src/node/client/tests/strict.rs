@@ -5,7 +5,7 @@ use lyncpin_proto::sip::Message;
 
 use super::*;
 use crate::client::fake::{sample, sample_event};
-use crate::client::{EventAnswer, Phase, Surprise, Unanswered, Violation, EntryKind};
+use crate::client::{EventAnswer, Phase, UnexpectedEvent, Unanswered, Violation, EntryKind};
 
 async fn with_fault(fault: impl FnMut(&mut Message) + Send + 'static, samples: &[&str]) -> Rig {
     let rig = Rig::signed_in().await;
@@ -57,7 +57,7 @@ async fn an_older_event_that_comes_again_is_refused_500_and_known_as_a_repetitio
 async fn events_swapped_before_they_were_numbered_are_noticed_by_the_call() {
     let rig = Rig::signed_in().await;
     rig.events(&["D04", "D07", "D06"]).await;
-    let unexpected = Surprise::OutOfOrder { call: "4720".into(), event: "DeliveredEvent", after: "EstablishedEvent" };
+    let unexpected = UnexpectedEvent::OutOfOrder { call: "4720".into(), event: "DeliveredEvent", after: "EstablishedEvent" };
     assert_eq!(rig.user.violations(), [Violation::Call(unexpected)]);
 }
 
@@ -65,7 +65,7 @@ async fn events_swapped_before_they_were_numbered_are_noticed_by_the_call() {
 async fn the_end_of_a_call_may_be_its_first_event_if_an_answer_has_named_the_call() {
     let rig = Rig::signed_in().await;
     rig.events(&["D10"]).await;
-    let unexpected = Surprise::UnknownCall { call: "4720".into(), event: "ConnectionClearedEvent" };
+    let unexpected = UnexpectedEvent::UnknownCall { call: "4720".into(), event: "ConnectionClearedEvent" };
     assert_eq!(rig.user.violations(), [Violation::Call(unexpected)]);
 
     let rig = Rig::signed_in().await;
@@ -92,7 +92,7 @@ async fn a_repeated_number_is_answered_and_not_applied_again() {
 async fn the_same_event_under_two_numbers_is_noticed() {
     let rig = Rig::signed_in().await;
     rig.events(&["C01", "C01"]).await;
-    let unexpected = Surprise::Repeated { call: "4711".into(), event: "DeliveredEvent" };
+    let unexpected = UnexpectedEvent::Repeated { call: "4711".into(), event: "DeliveredEvent" };
     assert_eq!(rig.user.violations(), [Violation::Call(unexpected)]);
 }
 
@@ -112,7 +112,7 @@ async fn an_event_with_another_cross_reference_is_dropped() {
 async fn an_event_for_a_call_that_ended_is_noticed() {
     let rig = Rig::signed_in().await;
     rig.events(&["C01", "C05", "C09", "C07"]).await;
-    let unexpected = Surprise::AfterEnd { call: "4711".into(), event: "ConnectionClearedEvent" };
+    let unexpected = UnexpectedEvent::AfterEnd { call: "4711".into(), event: "ConnectionClearedEvent" };
     assert_eq!(rig.user.violations(), [Violation::Call(unexpected)]);
 }
 

@@ -4,7 +4,7 @@ use lyncpin_proto::csta::{ConnectionId, DeviceRef, Event, EventBody, LocalState,
 use proptest::prelude::*;
 
 use crate::client::fake::sample_event;
-use crate::client::{CallView, Phase, Surprise};
+use crate::client::{CallView, Phase, UnexpectedEvent};
 
 const LINE: &str = "tel:+14255550101;ext=5101";
 const FAR: &str = "tel:+14255550202";
@@ -293,7 +293,7 @@ fn a_stopped_monitor_clears_the_view() {
 #[test]
 fn events_of_an_unknown_call_are_unexpected() {
     let unknown = |sample: &str, call: &str, event| {
-        let unexpected = Surprise::UnknownCall { call: call.to_owned(), event };
+        let unexpected = UnexpectedEvent::UnknownCall { call: call.to_owned(), event };
         assert_eq!(view().apply(&sample_event(sample)), [unexpected]);
     };
     unknown("E03", "4730", "HeldEvent");
@@ -320,7 +320,7 @@ fn a_call_forwarded_at_once_passes_by_and_one_diverted_later_must_have_rung() {
     let mut view = view();
     assert_eq!(view.apply(&diverted("callForwardImmediate")), []);
     assert!(view.calls().is_empty() && view.has_ended("1"));
-    let unexpected = Surprise::UnknownCall { call: "1".to_owned(), event: "DivertedEvent" };
+    let unexpected = UnexpectedEvent::UnknownCall { call: "1".to_owned(), event: "DivertedEvent" };
     assert_eq!(CallView::new(LINE).apply(&diverted("callForwardNoAnswer")), [unexpected]);
 }
 
@@ -336,7 +336,7 @@ fn a_hold_of_a_held_call_is_unexpected() {
     }
     assert_eq!(
         view.apply(&again),
-        [Surprise::OutOfOrder { call: "4730".into(), event: "HeldEvent", after: "HeldEvent" }]
+        [UnexpectedEvent::OutOfOrder { call: "4730".into(), event: "HeldEvent", after: "HeldEvent" }]
     );
 }
 
@@ -456,7 +456,7 @@ proptest! {
                 EventBody::Originated { connection, .. }
                 | EventBody::Delivered { connection, .. }
                 | EventBody::Established { connection, .. } if connection.device == LINE => {
-                    let surprise = Surprise::AfterEnd { call: connection.call.clone(), event: event.body.name() };
+                    let surprise = UnexpectedEvent::AfterEnd { call: connection.call.clone(), event: event.body.name() };
                     surprises.contains(&surprise).then_some(connection.call.as_str())
                 }
                 _ => None,

@@ -1,7 +1,7 @@
 //! Handover: when sessions leave a link, or a node, that cannot reach their phone system.
 //!
 //! One rule serves both: sessions leave what is lost, for what has answered since. They never move back by
-//! themselves. Each node tracks the [`Reach`] of each link, and of each whole phone system. While a phone system is lost
+//! themselves. Each node tracks the [`Reachability`] of each link, and of each whole phone system. While a phone system is lost
 //! or unsteady, the node exchanges [`Report`]s with the other nodes.
 
 use std::collections::BTreeMap;
@@ -43,7 +43,7 @@ pub type System = Option<String>;
 /// ```
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Reach {
+pub enum Reachability {
     Lost {
         for_ms: u64,
     },
@@ -55,7 +55,7 @@ pub enum Reach {
     },
 }
 
-impl Reach {
+impl Reachability {
     pub fn is_served(self) -> bool {
         matches!(self, Self::Served { .. })
     }
@@ -97,29 +97,29 @@ impl Reach {
 pub struct Report {
     /// It has a quorum, and is neither draining nor full.
     pub takes_users: bool,
-    pub systems: Vec<(System, Reach)>,
+    pub systems: Vec<(System, Reachability)>,
 }
 
 impl Report {
-    fn reach(&self, system: &System) -> Option<Reach> {
-        self.systems.iter().find(|(candidate, _)| candidate == system).map(|(_, reach)| *reach)
+    fn reachability(&self, system: &System) -> Option<Reachability> {
+        self.systems.iter().find(|(candidate, _)| candidate == system).map(|(_, reachability)| *reachability)
     }
 
     pub(crate) fn serves(&self, system: &System) -> bool {
-        self.takes_users && self.reach(system).is_some_and(Reach::is_served)
+        self.takes_users && self.reachability(system).is_some_and(Reachability::is_served)
     }
 
     /// The phone systems whose sessions move from the node of this report to the node of `to`, if it takes users.
     pub fn yielded_to<'a>(&'a self, to: &'a Self) -> impl Iterator<Item = &'a System> {
-        let yields = |(system, reach): &&(System, Reach)| to.reach(system).is_some_and(|to| reach.yields_to(to));
+        let yields = |(system, reachability): &&(System, Reachability)| to.reachability(system).is_some_and(|to| reachability.yields_to(to));
         self.systems.iter().filter(yields).map(|(system, _)| system)
     }
 
     /// The phone systems that `other` has lost and this node serves. True: this node has received nothing from it since
     /// that loss, so it must send a heartbeat.
     pub fn missed_by<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = (&'a System, bool)> {
-        self.systems.iter().filter_map(|(system, reach)| match (*reach, other.reach(system)?) {
-            (Reach::Served { idle_ms, .. }, Reach::Lost { for_ms }) => Some((system, idle_ms >= for_ms)),
+        self.systems.iter().filter_map(|(system, reachability)| match (*reachability, other.reachability(system)?) {
+            (Reachability::Served { idle_ms, .. }, Reachability::Lost { for_ms }) => Some((system, idle_ms >= for_ms)),
             _ => None,
         })
     }
@@ -164,14 +164,14 @@ impl Track {
 
     /// Whether it has been lost, and its hold-down is not over.
     pub fn is_held_down(&self, now: Timestamp) -> bool {
-        self.was_served && !self.reach(now).is_steady()
+        self.was_served && !self.reachability(now).is_steady()
     }
 
-    pub fn reach(&self, now: Timestamp) -> Reach {
+    pub fn reachability(&self, now: Timestamp) -> Reachability {
         let for_ms = now.ms_from(self.since);
-        let Some(received) = self.received else { return Reach::Lost { for_ms } };
+        let Some(received) = self.received else { return Reachability::Lost { for_ms } };
         let hold_ms = if self.losses == 0 { 0 } else { HOLD.delay_ms(self.losses) };
-        Reach::Served { for_ms, hold_ms, idle_ms: now.ms_from(received) }
+        Reachability::Served { for_ms, hold_ms, idle_ms: now.ms_from(received) }
     }
 }
 
@@ -200,13 +200,13 @@ impl Handover {
     pub fn report(&self, takes_users: bool, now: Timestamp) -> Report {
         Report {
             takes_users,
-            systems: self.local_tracks.iter().map(|(name, track)| (name.clone(), track.reach(now))).collect(),
+            systems: self.local_tracks.iter().map(|(name, track)| (name.clone(), track.reachability(now))).collect(),
         }
     }
 
     /// Whether the other nodes must be asked. A healthy pair exchanges no reports.
     pub fn needs_reports(&self, now: Timestamp) -> bool {
-        self.local_tracks.values().any(|track| !track.reach(now).is_steady())
+        self.local_tracks.values().any(|track| !track.reachability(now).is_steady())
     }
 
     /// Replaces the reports of the other nodes. A node without an answer takes nothing.
@@ -217,8 +217,8 @@ impl Handover {
         let previous = self.others.take().unwrap_or_default();
         let has_returned = |system: &System| {
             reports.iter().any(|(name, report)| {
-                let before = previous.get(name).and_then(|(_, before)| before.reach(system));
-                matches!((before, report.reach(system)), (Some(Reach::Lost { .. }), Some(Reach::Served { .. })))
+                let before = previous.get(name).and_then(|(_, before)| before.reachability(system));
+                matches!((before, report.reachability(system)), (Some(Reachability::Lost { .. }), Some(Reachability::Served { .. })))
             })
         };
         let lost = self.local_tracks.iter().filter(|(_, track)| track.received.is_none()).map(|(system, _)| system);
@@ -235,17 +235,17 @@ impl Handover {
     pub fn successor(&self, system: &System) -> Option<&str> {
         let track = self.local_tracks.get(system).filter(|_| !mutant(Mutant::LinkLossIgnored))?;
         let takes = |(_, requested_at, report): &(_, Timestamp, &Report)| {
-            report.takes_users && report.reach(system).is_some_and(|to| track.reach(*requested_at).yields_to(to))
+            report.takes_users && report.reachability(system).is_some_and(|to| track.reachability(*requested_at).yields_to(to))
         };
         self.others().find(takes).map(|(name, ..)| name)
     }
 
     /// The node that signs in a new user of a phone system. `None`: this one.
     pub fn node_for_sign_in(&self, system: &System, now: Timestamp) -> Option<&str> {
-        let rank = |reach: Reach| (reach.is_served(), reach.is_steady());
-        let local_tracks = rank(self.local_tracks.get(system)?.reach(now));
+        let rank = |reachability: Reachability| (reachability.is_served(), reachability.is_steady());
+        let local_tracks = rank(self.local_tracks.get(system)?.reachability(now));
         let is_better =
-            |report: &Report| report.takes_users && report.reach(system).is_some_and(|to| rank(to) > local_tracks);
+            |report: &Report| report.takes_users && report.reachability(system).is_some_and(|to| rank(to) > local_tracks);
         self.others().find(|(_, _, report)| is_better(report)).map(|(name, ..)| name)
     }
 

@@ -3,23 +3,23 @@
 use super::*;
 
 const OFFICE: System = None;
-const STEADY: Reach = served(60_000, 0, 0);
-const UNSTEADY: Reach = served(1_000, 6_000, 0);
-const LOST: Reach = lost(60_000);
+const STEADY: Reachability = served(60_000, 0, 0);
+const UNSTEADY: Reachability = served(1_000, 6_000, 0);
+const LOST: Reachability = lost(60_000);
 
-const fn served(for_ms: u64, hold_ms: u64, idle_ms: u64) -> Reach {
-    Reach::Served { for_ms, hold_ms, idle_ms }
+const fn served(for_ms: u64, hold_ms: u64, idle_ms: u64) -> Reachability {
+    Reachability::Served { for_ms, hold_ms, idle_ms }
 }
 
-const fn lost(for_ms: u64) -> Reach {
-    Reach::Lost { for_ms }
+const fn lost(for_ms: u64) -> Reachability {
+    Reachability::Lost { for_ms }
 }
 
 fn plant() -> System {
     Some("plant".to_owned())
 }
 
-fn report(takes_users: bool, reaches: &[Reach]) -> Report {
+fn report(takes_users: bool, reaches: &[Reachability]) -> Report {
     Report { takes_users, systems: [OFFICE, plant()].into_iter().zip(reaches.iter().copied()).collect() }
 }
 
@@ -95,7 +95,7 @@ fn a_report_from_before_the_loss_moves_nothing() {
 fn a_phone_system_is_lost_when_no_link_answers() {
     let link = |received, asked: Option<u64>| Contact { received, unanswered_since: asked.map(Timestamp) };
     let (silent, asked) = (link(Some(Timestamp(0)), Some(8_500)), link(Some(Timestamp(4_000)), Some(8_501)));
-    for (case, up, reach) in [
+    for (case, up, reachability) in [
         ("no link is up", vec![], lost(0)),
         ("its only link is silent", vec![silent], lost(0)),
         ("the answer may still come", vec![asked], served(10_000, 0, 6_000)),
@@ -104,14 +104,14 @@ fn a_phone_system_is_lost_when_no_link_answers() {
     ] {
         let mut node = node_with_changes(&[]);
         node.observe(&OFFICE, up, Timestamp(10_000));
-        assert_eq!(node.report(true, Timestamp(10_000)).reach(&OFFICE), Some(reach), "{case}");
+        assert_eq!(node.report(true, Timestamp(10_000)).reachability(&OFFICE), Some(reachability), "{case}");
     }
 }
 
 #[test]
 fn the_hold_down_doubles_with_each_loss_and_is_forgotten() {
-    let hold_after = |times: &[u64]| match node_with_changes(times).report(true, Timestamp(u64::MAX)).reach(&OFFICE) {
-        Some(Reach::Served { hold_ms, .. }) => hold_ms,
+    let hold_after = |times: &[u64]| match node_with_changes(times).report(true, Timestamp(u64::MAX)).reachability(&OFFICE) {
+        Some(Reachability::Served { hold_ms, .. }) => hold_ms,
         other => panic!("{other:?}"),
     };
     let holds = [0, 1, 2, 3, 5, 6, 100].map(|losses| hold_after(&(1..=2 * losses).collect::<Vec<_>>()));
@@ -197,7 +197,7 @@ fn a_started_node_waits_for_its_links_while_another_node_serves() {
 fn links_connect_at_once_when_the_phone_system_returns_at_the_other_node() {
     let mut node = node_with_changes(&[1]);
     let reaches = [STEADY, LOST, UNSTEADY, UNSTEADY];
-    let returned = reaches.map(|reach| answer(&mut node, 2, Some(report(true, &[reach, reach]))));
+    let returned = reaches.map(|reachability| answer(&mut node, 2, Some(report(true, &[reachability, reachability]))));
     assert_eq!(returned, [vec![], vec![], vec![OFFICE], vec![]]);
 }
 

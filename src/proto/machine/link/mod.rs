@@ -20,7 +20,7 @@ pub use io::{
 };
 use lyncpin_cluster::backoff::Backoff;
 pub use open::OpenInvokes;
-pub use rest::{Rest, is_about_password};
+pub use rest::{LoginBackoff, is_about_password};
 pub use silence::ServiceKind;
 
 use self::keep_alive::KeepAlive;
@@ -61,7 +61,7 @@ pub struct Link {
     /// See [`Link::expect_quick_restarts`].
     has_quick_restarts: bool,
     /// The refusals of the password since it was last accepted.
-    rest: Rest,
+    rest: LoginBackoff,
     /// Why the link last went down or waited. It is set during every back-off, and stays when the link is up again.
     last_down_reason: Option<DownReason>,
     /// The round-trip time of the last heartbeat. It is set only while the link is logged in.
@@ -149,7 +149,7 @@ impl Link {
             tries: 0,
             has_password: false,
             has_quick_restarts: false,
-            rest: Rest::ALONE,
+            rest: LoginBackoff::ALONE,
             last_down_reason: None,
             rtt_ms: None,
             open: OpenInvokes::default(),

@@ -21,13 +21,13 @@ const ABOUT_SERVERS: [&str; 6] = ["unavailable", "not available", "not ready", "
 
 /// The refusals of one account's password, counted by one of its users.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Rest {
+pub struct LoginBackoff {
     refusals: u32,
     /// No other link of the node uses the account, so a second failure on each node does not lock it.
     is_alone: bool,
 }
 
-impl Rest {
+impl LoginBackoff {
     pub(super) const ALONE: Self = Self { refusals: 0, is_alone: true };
 
     /// Counts a refusal. Returns the time until the same password may be tried again.

@@ -284,7 +284,7 @@ impl Session {
             Input::Undeliverable { cseq } => self.on_undeliverable(cx, cseq, &mut effects),
             Input::Reachable => {
                 self.client_is_reachable();
-                self.pump(cx, &mut effects);
+                self.flush_events(cx, &mut effects);
             }
             Input::FlowLost => self.on_flow_lost(cx, &mut effects),
             Input::LinkUp { features } => self.on_link_up(cx, features, &mut effects),
@@ -416,7 +416,7 @@ impl Session {
         self.tick_pbx(cx, effects);
         self.tick_outbox(cx, effects);
         self.tick_keepalive(cx, effects);
-        self.pump(cx, effects);
+        self.flush_events(cx, effects);
         self.tick_refresh(cx, effects);
     }
 

@@ -148,7 +148,7 @@ impl Session {
     }
 
     /// Sends waiting events: the next one to a client that answers events, all of them to any other.
-    pub(super) fn pump(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
+    pub(super) fn flush_events(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
         if self.outbox.is_flow_lost && matches!(self.outbox.lane, Lane::Idle | Lane::InFlight(_)) {
             self.repeat_unanswered(cx, effects);
         }
@@ -294,7 +294,7 @@ impl Session {
     pub(super) fn on_flow_lost(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
         self.forget_arrived(cx, effects);
         self.outbox.is_flow_lost |= self.has_unanswered();
-        self.pump(cx, effects);
+        self.flush_events(cx, effects);
     }
 
     /// Whether any of our requests has no answer yet.
@@ -332,7 +332,7 @@ impl Session {
             return;
         }
         if self.on_refresh_answered(cx, cseq.number, status, response, effects) {
-            return self.pump(cx, effects);
+            return self.flush_events(cx, effects);
         }
 
         let is_in_flight = matches!(&self.outbox.lane, Lane::InFlight(flight) if flight.cseq == cseq.number);
@@ -342,7 +342,7 @@ impl Session {
             let mut returned = std::mem::take(&mut self.outbox.returned_next);
             returned.retain(|outgoing| self.is_wanted(outgoing));
             self.outbox.returned_next = returned;
-            return self.pump(cx, effects);
+            return self.flush_events(cx, effects);
         }
 
         let Lane::InFlight(flight) = std::mem::take(&mut self.outbox.lane) else { return };
@@ -351,10 +351,10 @@ impl Session {
             if !is_repaired {
                 return self.bye(cx, EndReason::RouteLost, effects);
             }
-            return self.pump(cx, effects);
+            return self.flush_events(cx, effects);
         }
         self.on_answer(cx, status, response, flight, effects);
-        self.pump(cx, effects);
+        self.flush_events(cx, effects);
     }
 
     /// Handles a response to a request that is no longer in flight.
@@ -442,7 +442,7 @@ impl Session {
                     self.outbox.is_numbered = true;
                     self.rest(cx, outgoing);
                 }
-                _ => self.pump(cx, effects),
+                _ => self.flush_events(cx, effects),
             },
             lane => {
                 self.outbox.lane = lane;

@@ -79,12 +79,12 @@ impl Session {
             let mut response = self.dialog.answer(&open, 420, reason_of(420), cx.config, None);
             response.headers.push("Unsupported", refused.join(", "));
             self.respond(&open, response, effects);
-            return self.pump(cx, effects);
+            return self.flush_events(cx, effects);
         }
 
         let cseq = open.cseq;
         let is_query = self.serve_method(cx, open, request, effects);
-        self.pump(cx, effects);
+        self.flush_events(cx, effects);
         if is_query {
             self.query_handled(cseq, recorded, !is_at_rest, effects);
         }

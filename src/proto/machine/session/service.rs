@@ -324,7 +324,7 @@ impl Session {
     ) {
         if self.pbx.is_ours(request_id) {
             self.on_internal_completed(cx, request_id, result, effects);
-            return self.pump(cx, effects);
+            return self.flush_events(cx, effects);
         }
         self.pbx.repeatable.retain(|(open, _)| *open != request_id);
         self.pbx.repeatable.shrink_to_fit();
@@ -375,7 +375,7 @@ impl Session {
             }
         }
         self.replay_early(cx, effects);
-        self.pump(cx, effects);
+        self.flush_events(cx, effects);
     }
 
     /// Sends the client a translated outcome. A new call is added to the session's calls first, so that its

@@ -22,7 +22,7 @@ use serde::{Deserialize, Serialize};
 use tokio::io::AsyncReadExt;
 use tokio::time::timeout;
 
-use crate::pair_address::PairAddress;
+use crate::pair_address::VirtualIp;
 use crate::setup::host_and_port;
 
 /// Those with the most sessions are tested.
@@ -61,10 +61,10 @@ struct Unreachable {
 }
 
 impl Clients {
-    pub fn here(way_in: &PairAddress) -> Self {
+    pub fn here(virtual_ip: &VirtualIp) -> Self {
         let mut pages = open_pages();
-        pages.retain(|page| way_in.address.is_none_or(|address| page.listener.ip() == address));
-        let front_ends = way_in.node.hops.front_ends.tests().into_iter().map(|(hop, test)| FrontEnd {
+        pages.retain(|page| virtual_ip.address.is_none_or(|address| page.listener.ip() == address));
+        let front_ends = virtual_ip.node.hops.front_ends.tests().into_iter().map(|(hop, test)| FrontEnd {
             address: host_and_port(&hop.host, hop.port),
             is_asked: test.testers > 0,
             status: test.status,
@@ -72,8 +72,8 @@ impl Clients {
         Self {
             pages,
             front_ends: front_ends.collect(),
-            is_reached_by_lync: way_in.node.flows.is_used_by_a_client(),
-            lync_requests: way_in.node.hops.front_ends.requests.load(Ordering::Relaxed),
+            is_reached_by_lync: virtual_ip.node.flows.is_used_by_a_client(),
+            lync_requests: virtual_ip.node.hops.front_ends.requests.load(Ordering::Relaxed),
         }
     }
 }

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use lyncpin_admin::ApiError;
-use lyncpin_admin::feature::peers::{AdminRequest, RehearsalStep, request_one};
+use lyncpin_admin::feature::peers::{AdminRequest, FailoverTestStep, request_one};
 use lyncpin_admin::server::open_pages::Page;
 use lyncpin_proto::text::plural::counted;
 use serde::de::DeserializeOwned;
@@ -14,8 +14,8 @@ use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
 use super::clients::{Clients, FrontEnd, reach_front_ends};
-use super::ways::Way;
-use super::{Failure, Rehearsal, Roles};
+use super::ways::AccessPath;
+use super::{Failure, FailoverTest, Roles};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// For the next page, and for an answer of Lync. Users may be without service meanwhile.
@@ -25,50 +25,50 @@ const RETURN_PATIENCE: Duration = Duration::from_secs(15);
 /// A front end connects only for a request. If it has sent one in each of these seconds, it is expected at the standby.
 const BUSY_SECONDS: usize = 3;
 
-impl Rehearsal {
+impl FailoverTest {
     /// Carries out one step at this node. The answer is a `Result` of what the step returns.
-    pub async fn answer(&self, step: RehearsalStep) -> Value {
+    pub async fn answer(&self, step: FailoverTestStep) -> Value {
         match step {
-            RehearsalStep::ReachFrontEnds => json!(self.test_way_to_lync().await),
-            RehearsalStep::ListClients => json!(Ok::<_, ApiError>(self.observe_clients().await)),
-            RehearsalStep::MoveUsers { is_return } => json!(self.move_users(is_return).await),
+            FailoverTestStep::ReachFrontEnds => json!(self.test_way_to_lync().await),
+            FailoverTestStep::ListClients => json!(Ok::<_, ApiError>(self.observe_clients().await)),
+            FailoverTestStep::MoveUsers { is_return } => json!(self.move_users(is_return).await),
         }
     }
 
     async fn test_way_to_lync(&self) -> Result<(), ApiError> {
-        if reach_front_ends(&self.way_in.node).await? > 0 {
-            self.store_successes(&[Way::ToLync]).await;
+        if reach_front_ends(&self.virtual_ip.node).await? > 0 {
+            self.store_successes(&[AccessPath::ToLync]).await;
         }
         Ok(())
     }
 
     /// `judged`: the node that fails the failover test if this step fails.
-    async fn request<T: DeserializeOwned>(&self, node: &str, step: RehearsalStep, judged: &str) -> Result<T, Failure> {
+    async fn request<T: DeserializeOwned>(&self, node: &str, step: FailoverTestStep, judged: &str) -> Result<T, Failure> {
         let answer: Result<Result<T, ApiError>, ApiError> = if node == self.name {
             serde_json::from_value(self.answer(step).await).map_err(ApiError::failed)
         } else {
-            request_one(&self.way_in.pair, node, &AdminRequest::Rehearsal(step)).await.map_err(ApiError::failed)
+            request_one(&self.virtual_ip.pair, node, &AdminRequest::FailoverTest(step)).await.map_err(ApiError::failed)
         };
         answer.flatten().map_err(|error| Failure::new(judged, error.to_string()))
     }
 
     async fn clients_at(&self, node: &str) -> Result<Clients, Failure> {
-        self.request(node, RehearsalStep::ListClients, node).await
+        self.request(node, FailoverTestStep::ListClients, node).await
     }
 
     /// Returns the longest wait of a user in milliseconds.
     pub(super) async fn conduct(&self, Roles { serving, standby }: &Roles) -> Result<u64, Failure> {
         // The move of an address resets connections, so the way back needs new ones too.
         for node in [standby, serving] {
-            self.request::<()>(node, RehearsalStep::ReachFrontEnds, node).await?;
+            self.request::<()>(node, FailoverTestStep::ReachFrontEnds, node).await?;
         }
 
-        let has_address = self.way_in.address.is_some();
+        let has_address = self.virtual_ip.address.is_some();
         let is_lync_busy = has_address && self.is_lync_busy_at(serving).await?;
         let before = self.clients_at(serving).await?;
         let mut missing = if has_address { before.pages } else { BTreeSet::new() };
         let there = self.serve_at_standby(serving, standby, &mut missing, is_lync_busy).await;
-        let back = self.request::<u64>(standby, RehearsalStep::MoveUsers { is_return: true }, serving).await;
+        let back = self.request::<u64>(standby, FailoverTestStep::MoveUsers { is_return: true }, serving).await;
         let waited_ms = there?.max(back?);
 
         // A missing page that returns now was open all the time, so it could not reach the standby.
@@ -79,7 +79,7 @@ impl Rehearsal {
             let cause = format!(
                 "{pages} could not reach it, such as from {client} to {listener}; check its firewall and routes"
             );
-            let blocked_ways = missing.difference(&closed).filter_map(|page| self.ways.taken_by(page)).collect();
+            let blocked_ways = missing.difference(&closed).filter_map(|page| self.access_paths.taken_by(page)).collect();
             return Err(Failure { blocked_ways, ..Failure::new(standby, cause) });
         }
 
@@ -118,7 +118,7 @@ impl Rehearsal {
         is_lync_busy: bool,
     ) -> Result<u64, Failure> {
         let requests = self.clients_at(standby).await?.lync_requests;
-        let moving = self.request::<u64>(serving, RehearsalStep::MoveUsers { is_return: false }, standby);
+        let moving = self.request::<u64>(serving, FailoverTestStep::MoveUsers { is_return: false }, standby);
         let following = async { Ok(self.await_pages(standby, missing, PATIENCE).await) };
         let (moved_ms, followed) = tokio::try_join!(moving, following)?;
         let until = Instant::now() + PATIENCE;
@@ -126,7 +126,7 @@ impl Rehearsal {
             let clients = self.clients_at(standby).await?;
             let failure = if is_lync_busy && clients.lync_requests == requests {
                 let cause = "Lync was busy, but no request reached it; check its firewall and routes".to_owned();
-                Failure { blocked_ways: vec![Way::FromLync], ..Failure::new(standby, cause) }
+                Failure { blocked_ways: vec![AccessPath::FromLync], ..Failure::new(standby, cause) }
             } else if let Some(cause) = clients.front_ends.iter().find_map(failure_of) {
                 Failure::new(standby, cause)
             } else {

@@ -30,10 +30,10 @@ use tracing::{debug, warn};
 use utoipa::ToSchema;
 
 use self::clients::Clients;
-use self::ways::{Way, WayResults, Ways};
-use super::PairAddress;
+use self::ways::{AccessPath, AccessPathResults, AccessPaths};
+use super::VirtualIp;
 
-const KEY: &str = RecordType::Rehearsal.prefix();
+const KEY: &str = RecordType::FailoverTest.prefix();
 const HOUR_MS: u64 = 3_600_000;
 /// A page that stays open for this long proves its way.
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
@@ -76,11 +76,11 @@ struct Stored {
     passed_at_ms: Option<u64>,
     waited_ms: u64,
     failure: Option<Failure>,
-    ways: WayResults,
+    ways: AccessPathResults,
 }
 
 impl RecordBody for Stored {
-    const KIND: u8 = RecordType::Rehearsal as u8;
+    const KIND: u8 = RecordType::FailoverTest as u8;
 }
 
 /// Why a failover test has not passed.
@@ -89,14 +89,14 @@ struct Failure {
     /// The node that should have served.
     node: String,
     cause: String,
-    /// The ways on which clients could not reach it. They are stored in [`WayResults`].
+    /// The ways on which clients could not reach it. They are stored in [`AccessPathResults`].
     #[serde(skip)]
-    blocked_ways: Vec<Way>,
+    blocked_ways: Vec<AccessPath>,
 }
 
 /// Why a failover test cannot begin.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
-enum RehearsalRefusal {
+enum FailoverTestRefusal {
     #[error("a failover test is in progress")]
     Running,
     #[error("a failover test needs a pair that survives the loss of any one machine: {reason}")]
@@ -125,32 +125,32 @@ struct Roles {
 }
 
 /// Starts failover tests, on request or weekly.
-pub struct Rehearsal {
-    way_in: Arc<PairAddress>,
+pub struct FailoverTest {
+    virtual_ip: Arc<VirtualIp>,
     name: String,
-    ways: Ways,
+    access_paths: AccessPaths,
     /// [`Clients::lync_requests`] at the last check.
     lync_requests: AtomicU64,
     /// Since Monday, in UTC.
     weekly_hour: Option<u32>,
-    /// Set by [`Rehearsal::begin`], for the task.
+    /// Set by [`FailoverTest::begin`], for the task.
     next: Mutex<Option<Roles>>,
     begun: Notify,
 }
 
-impl Feature for Rehearsal {
+impl Feature for FailoverTest {
     fn children(self: Arc<Self>) -> Vec<ChildSpec> {
         vec![ChildSpec::task("rehearsal", self, Self::run)]
     }
 
-    /// Runs after [`PairAddress`] has described the way in.
+    /// Runs after [`VirtualIp`] has described the way in.
     fn describe(&self, service: &mut ServiceView) {
-        let ways = self.way_views();
-        if !ways.iter().all(WayView::is_proven) {
+        let paths = self.way_views();
+        if !paths.iter().all(WayView::is_proven) {
             service.way_in.get_or_insert_default().is_untested = true;
         }
-        if let Some(way_in) = &mut service.way_in {
-            way_in.ways = ways;
+        if let Some(access_path) = &mut service.way_in {
+            access_path.ways = paths;
         }
     }
 
@@ -165,14 +165,14 @@ impl Feature for Rehearsal {
     }
 }
 
-impl Rehearsal {
-    pub fn new(context: &Context<'_>, way_in: Arc<PairAddress>) -> Self {
+impl FailoverTest {
+    pub fn new(context: &Context<'_>, virtual_ip: Arc<VirtualIp>) -> Self {
         let weekly_hour = context.config.pair_address.rehearsal_hour_of_week();
-        let ways = Ways::new(context.config, way_in.pair.status().id);
+        let paths = AccessPaths::new(context.config, virtual_ip.pair.status().id);
         Self {
-            way_in,
+            virtual_ip,
             name: context.node_name(),
-            ways,
+            access_paths: paths,
             lync_requests: AtomicU64::new(0),
             weekly_hour,
             next: Mutex::default(),
@@ -198,15 +198,15 @@ impl Rehearsal {
     /// a failover test that began at this time or later counts as this one.
     pub(super) async fn begin(&self, unless_since_ms: u64) -> Result<Done, ApiError> {
         if self.is_running(&self.stored()) {
-            return Err(ApiError::refused(RehearsalRefusal::Running));
+            return Err(ApiError::refused(FailoverTestRefusal::Running));
         }
         let roles = roles(&self.cluster().await).map_err(ApiError::refused)?;
-        let records = &self.way_in.node.records;
+        let records = &self.virtual_ip.node.records;
         let began_at_ms = self.now_ms();
         let claim = |stored: Option<&Stored>| {
             let stored = stored.cloned().unwrap_or_default();
             if self.is_running(&stored) || stored.began_at_ms >= unless_since_ms {
-                return Err(RehearsalRefusal::Running);
+                return Err(FailoverTestRefusal::Running);
             }
             Ok(Edit::Put(Stored { began_at_ms, running_at: Some(records.incarnation()), ..stored }))
         };
@@ -253,7 +253,7 @@ impl Rehearsal {
 
     /// `result`: the longest wait of a user in milliseconds.
     async fn record(&self, standby: &str, result: Result<u64, Failure>) {
-        self.way_in.node.history.record(match &result {
+        self.virtual_ip.node.history.record(match &result {
             Ok(waited_ms) => {
                 Entry::new(Kind::Node, format!("{standby} passed a failover test; users waited at most {waited_ms} ms"))
             }
@@ -270,8 +270,8 @@ impl Rehearsal {
                 }
                 Err(failure) => {
                     stored.ways.forget_successes(&failure.node);
-                    for way in &failure.blocked_ways {
-                        stored.ways.block(&failure.node, *way, &failure.cause);
+                    for path in &failure.blocked_ways {
+                        stored.ways.block(&failure.node, *path, &failure.cause);
                     }
                 }
             }
@@ -287,20 +287,20 @@ impl Rehearsal {
             change(&mut stored);
             Ok(Edit::Put(stored))
         };
-        self.way_in.node.records.edit(KEY, edit).await
+        self.virtual_ip.node.records.edit(KEY, edit).await
     }
 
     /// Lists the clients of this node, and stores the ways that they have taken.
     async fn observe_clients(&self) -> Clients {
-        let clients = Clients::here(&self.way_in);
+        let clients = Clients::here(&self.virtual_ip);
         let has_new_requests =
             self.lync_requests.swap(clients.lync_requests, Ordering::Relaxed) < clients.lync_requests;
         let mut worked = Vec::new();
         // The clients of a node without the virtual IP have come on another way, or have already left.
-        if self.way_in.address.is_none_or(is_own_address) {
-            worked.extend(clients.pages.iter().filter_map(|page| self.ways.taken_by(page)));
+        if self.virtual_ip.address.is_none_or(is_own_address) {
+            worked.extend(clients.pages.iter().filter_map(|page| self.access_paths.taken_by(page)));
             if clients.is_reached_by_lync || has_new_requests {
-                worked.push(Way::FromLync);
+                worked.push(AccessPath::FromLync);
             }
         }
         self.store_successes(&worked).await;
@@ -308,49 +308,49 @@ impl Rehearsal {
     }
 
     /// Commits only if a result changes.
-    async fn store_successes(&self, worked: &[Way]) {
-        if !self.has_failover() || self.way_in.node.serves_alone {
+    async fn store_successes(&self, worked: &[AccessPath]) {
+        if !self.has_failover() || self.virtual_ip.node.serves_alone {
             return;
         }
         let before = self.stored().ways;
         let mut after = before.clone();
-        self.ways.update(&mut after, worked);
+        self.access_paths.update(&mut after, worked);
         if after != before
-            && let Err(error) = self.change(|stored| self.ways.update(&mut stored.ways, worked)).await
+            && let Err(error) = self.change(|stored| self.access_paths.update(&mut stored.ways, worked)).await
         {
             debug!(reason = %error, "the ways of this node's clients are not stored");
         }
     }
 
     fn has_failover(&self) -> bool {
-        self.way_in.pair.machines().len() >= 3
+        self.virtual_ip.pair.machines().len() >= 3
     }
 
     fn way_views(&self) -> Vec<WayView> {
         if !self.has_failover() {
             return Vec::new();
         }
-        let nodes = self.way_in.pair.machines().into_iter().filter(|machine| !machine.is_witness);
+        let nodes = self.virtual_ip.pair.machines().into_iter().filter(|machine| !machine.is_witness);
         let names: Vec<String> = nodes.map(|node| Cluster::voter_name(node.number)).collect();
-        self.ways.views(self.stored().ways, &names)
+        self.access_paths.views(self.stored().ways, &names)
     }
 
     /// One half of a failover test: gives the address and the users to the other node. Returns how long they waited, in
     /// milliseconds, or why that node does not serve them. On the way back, they move even if a test fails.
     async fn move_users(&self, is_return: bool) -> Result<u64, ApiError> {
-        let way_in = &self.way_in;
-        let Some(backend) = way_in.backend.upgrade() else { return Err(ApiError::failed(MoveFailure::Stopped)) };
+        let access_path = &self.virtual_ip;
+        let Some(backend) = access_path.backend.upgrade() else { return Err(ApiError::failed(MoveFailure::Stopped)) };
         let before = self.cluster().await;
 
         let started_at = Instant::now();
-        let yielded = way_in.yield_address().await;
+        let yielded = access_path.yield_address().await;
         let test_name = || async {
-            let failure = way_in.name_test.test_all().await;
+            let failure = access_path.name_test.test_all().await;
             // Otherwise this node has reached itself.
             if yielded.has_moved() { failure } else { Some("it does not take the virtual IP".to_owned()) }
         };
         let reached = until_passed(test_name).await.map_err(ApiError::failed);
-        let address_ms = if way_in.address.is_some() { started_at.elapsed().as_millis() as u64 } else { 0 };
+        let address_ms = if access_path.address.is_some() { started_at.elapsed().as_millis() as u64 } else { 0 };
         if !is_return && let Err(error) = reached {
             return Err(error);
         }
@@ -368,7 +368,7 @@ impl Rehearsal {
                 return Err(ApiError::failed(MoveFailure::Problem { message: new_problem(&before, &now) }));
             }
             let test_all = || async {
-                let (name, ports, now) = tokio::join!(test_name(), way_in.closed_port(), self.cluster());
+                let (name, ports, now) = tokio::join!(test_name(), access_path.closed_port(), self.cluster());
                 let failure = name.or(ports);
                 if failure.is_none() && Redundancy::of(&now) != Redundancy::Redundant {
                     return Some(new_problem(&before, &now));
@@ -382,7 +382,7 @@ impl Rehearsal {
 
     /// Without the failure of the last failover test, which must not prevent the next one.
     async fn cluster(&self) -> ClusterView {
-        let Some(backend) = self.way_in.backend.upgrade() else { return ClusterView::default() };
+        let Some(backend) = self.virtual_ip.backend.upgrade() else { return ClusterView::default() };
         let mut cluster = backend.cluster().await.unwrap_or_default();
         for node in cluster.nodes.iter_mut().flat_map(|node| &mut node.status) {
             node.alerts.retain(|alert| !alert.is(AlertKind::Rehearsal));
@@ -391,16 +391,16 @@ impl Rehearsal {
     }
 
     fn stored(&self) -> Stored {
-        self.way_in.node.records.load(KEY).ok().flatten().map(|loaded| loaded.value).unwrap_or_default()
+        self.virtual_ip.node.records.load(KEY).ok().flatten().map(|loaded| loaded.value).unwrap_or_default()
     }
 
     fn is_running(&self, stored: &Stored) -> bool {
-        let node = stored.running_at.and_then(|incarnation| self.way_in.node.records.node_of(incarnation));
+        let node = stored.running_at.and_then(|incarnation| self.virtual_ip.node.records.node_of(incarnation));
         node.is_some() && self.now_ms().abs_diff(stored.began_at_ms.max(stored.renewed_at_ms)) < LENGTH_MS_MAX
     }
 
     fn now_ms(&self) -> u64 {
-        self.way_in.node.clock.now().0
+        self.virtual_ip.node.clock.now().0
     }
 }
 
@@ -438,22 +438,22 @@ fn health(cluster: &ClusterView) -> HealthStatus {
 }
 
 /// The node with the virtual IP serves, or else the one with more sessions.
-fn roles(cluster: &ClusterView) -> Result<Roles, RehearsalRefusal> {
+fn roles(cluster: &ClusterView) -> Result<Roles, FailoverTestRefusal> {
     let mut nodes = Vec::from_iter(services(cluster));
-    nodes.sort_by_key(|(_, _, service)| (service.way_in.as_ref().and_then(|way| way.held_for_ms), service.sessions));
+    nodes.sort_by_key(|(_, _, service)| (service.way_in.as_ref().and_then(|path| path.held_for_ms), service.sessions));
     if let [(standby, standby_version, _), (serving, serving_version, _)] = nodes[..] {
         if standby_version != serving_version {
-            return Err(RehearsalRefusal::Versions);
+            return Err(FailoverTestRefusal::Versions);
         }
         if Redundancy::of(cluster) == Redundancy::Redundant {
             return match cluster.ready_for_switchover.reasons.first() {
-                Some(reason) => Err(RehearsalRefusal::NoPromise { reason: reason.clone() }),
+                Some(reason) => Err(FailoverTestRefusal::NoPromise { reason: reason.clone() }),
                 None => Ok(Roles { serving: serving.clone(), standby: standby.clone() }),
             };
         }
     }
     let HealthStatus { problems, message, .. } = health(cluster);
-    Err(RehearsalRefusal::NoPromise { reason: problems.first().map_or(message, ToString::to_string) })
+    Err(FailoverTestRefusal::NoPromise { reason: problems.first().map_or(message, ToString::to_string) })
 }
 
 fn refused_phones(cluster: &ClusterView) -> usize {
@@ -495,7 +495,7 @@ mod tests {
             "failure": failure, "blocked": failure, "proven": { "address": null, "nodes": [[1, "10.0.0.1:7400"]] },
         });
         let stored: Stored = serde_json::from_value(record).unwrap();
-        assert_eq!((stored.passed_at_ms, stored.waited_ms, stored.ways), (Some(7), 300, WayResults::default()));
+        assert_eq!((stored.passed_at_ms, stored.waited_ms, stored.ways), (Some(7), 300, AccessPathResults::default()));
         assert_eq!(stored.failure.unwrap().text(), "node2 failed the failover test: a firewall");
     }
 
@@ -508,6 +508,6 @@ mod tests {
         };
         let nodes = (1..).zip(["0.10.0", "0.9.0"]).map(node).collect();
         let cluster = ClusterView { nodes, spare_failures: 1, ..ClusterView::default() };
-        assert_eq!(roles(&cluster), Err(RehearsalRefusal::Versions));
+        assert_eq!(roles(&cluster), Err(FailoverTestRefusal::Versions));
     }
 }

@@ -1,11 +1,11 @@
-//! Which ways between clients and nodes are proven.
+//! Which paths between clients and nodes are proven.
 //!
-//! Either node may be lost, so a way is proven only when it has worked with real clients at both nodes. Each node stores
+//! Either node may be lost, so a path is proven only when it has worked with real clients at both nodes. Each node stores
 //! its own successes, whatever has led the client there: a failover test, a drain, a takeover or a balancer.
 //!
 //! ```text
-//!   no result ── a client takes the way ──▶ Worked ── its place changes, or the node fails a failover test ──▶ no result
-//!   any ── clients do not arrive in a failover test ──▶ Blocked ── a client takes the way ──▶ Worked
+//!   no result ── a client takes the path ──▶ Worked ── its place changes, or the node fails a failover test ──▶ no result
+//!   any ── clients do not arrive in a failover test ──▶ Blocked ── a client takes the path ──▶ Worked
 //! ```
 
 use std::collections::BTreeMap;
@@ -18,18 +18,18 @@ use serde::{Deserialize, Serialize};
 
 use crate::pair_address::port_test::has_front_ends;
 
-/// A way between clients and a node, which a firewall, a route or a balancer can block by itself.
+/// A path between clients and a node, which a firewall, a route or a balancer can block by itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(super) enum Way {
+pub(super) enum AccessPath {
     PhonePage,
     AdminPage,
     FromLync,
-    /// A node connects to a front end only if it has no other connection, so only a failover test tests this way.
+    /// A node connects to a front end only if it has no other connection, so only a failover test tests this path.
     ToLync,
 }
 
-impl Way {
+impl AccessPath {
     fn name(self) -> &'static str {
         match self {
             Self::PhonePage => "the phone page",
@@ -40,7 +40,7 @@ impl Way {
     }
 }
 
-/// The result of one way at one node.
+/// The result of one path at one node.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 enum Outcome {
@@ -48,7 +48,7 @@ enum Outcome {
     Blocked { cause: String },
 }
 
-/// Where a way leads. A success proves nothing about another place.
+/// Where a path leads. A success proves nothing about another place.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 struct Place {
     /// A node that was replaced has another one.
@@ -92,14 +92,14 @@ impl Entrance {
 
 /// The stored results, by the name of their node.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub(super) struct WayResults(BTreeMap<String, BTreeMap<Way, Outcome>>);
+pub(super) struct AccessPathResults(BTreeMap<String, BTreeMap<AccessPath, Outcome>>);
 
-impl WayResults {
-    pub fn block(&mut self, node: &str, way: Way, cause: &str) {
-        self.0.entry(node.to_owned()).or_default().insert(way, Outcome::Blocked { cause: cause.to_owned() });
+impl AccessPathResults {
+    pub fn block(&mut self, node: &str, path: AccessPath, cause: &str) {
+        self.0.entry(node.to_owned()).or_default().insert(path, Outcome::Blocked { cause: cause.to_owned() });
     }
 
-    /// Why clients could not take one of the ways to this node.
+    /// Why clients could not take one of the paths to this node.
     pub fn cause_of_block(&self, node: &str) -> Option<&str> {
         for outcome in self.0.get(node)?.values() {
             if let Outcome::Blocked { cause } = outcome {
@@ -115,18 +115,18 @@ impl WayResults {
         }
     }
 
-    fn has_worked(&self, node: &str, way: Way) -> bool {
-        self.0.get(node).is_some_and(|outcomes| matches!(outcomes.get(&way), Some(Outcome::Worked(_))))
+    fn has_worked(&self, node: &str, path: AccessPath) -> bool {
+        self.0.get(node).is_some_and(|outcomes| matches!(outcomes.get(&path), Some(Outcome::Worked(_))))
     }
 }
 
-/// The ways that are configured at this node.
-pub(super) struct Ways {
+/// The paths that are configured at this node.
+pub(super) struct AccessPaths {
     node: String,
-    places: BTreeMap<Way, Place>,
+    places: BTreeMap<AccessPath, Place>,
 }
 
-impl Ways {
+impl AccessPaths {
     pub fn new(config: &Config, voter_id: u64) -> Self {
         let place = |listeners: &[ListenAddress]| Place {
             voter_id,
@@ -135,44 +135,44 @@ impl Ways {
             ports: listeners.iter().map(|listener| listener.port).collect(),
         };
         let mut places = BTreeMap::new();
-        for (way, listeners) in
-            [(Way::PhonePage, &config.phone_page.listen), (Way::AdminPage, &shared_admin_listeners(config))]
+        for (path, listeners) in
+            [(AccessPath::PhonePage, &config.phone_page.listen), (AccessPath::AdminPage, &shared_admin_listeners(config))]
         {
             if !listeners.is_empty() {
-                places.insert(way, place(listeners));
+                places.insert(path, place(listeners));
             }
         }
-        // Without any way, the pair would count as tested.
+        // Without any path, the pair would count as tested.
         if has_front_ends(config) || places.is_empty() {
-            places.insert(Way::FromLync, place(&config.sip.listen));
-            places.insert(Way::ToLync, place(&[]));
+            places.insert(AccessPath::FromLync, place(&config.sip.listen));
+            places.insert(AccessPath::ToLync, place(&[]));
         }
         Self { node: Cluster::voter_name(config.node.id), places }
     }
 
     /// `None`: the page has not come as those of users do.
-    pub fn taken_by(&self, page: &Page) -> Option<Way> {
-        for way in [Way::PhonePage, Way::AdminPage] {
-            if let Some(place) = self.places.get(&way)
+    pub fn taken_by(&self, page: &Page) -> Option<AccessPath> {
+        for path in [AccessPath::PhonePage, AccessPath::AdminPage] {
+            if let Some(place) = self.places.get(&path)
                 && place.ports.contains(&page.listener.port())
                 && place.entrance.has_led(page)
             {
-                return Some(way);
+                return Some(path);
             }
         }
         None
     }
 
-    /// Removes this node's results that its settings have outdated, and adds the ways that have just worked.
-    pub fn update(&self, results: &mut WayResults, worked: &[Way]) {
+    /// Removes this node's results that its settings have outdated, and adds the paths that have just worked.
+    pub fn update(&self, results: &mut AccessPathResults, worked: &[AccessPath]) {
         let mut own = results.0.remove(&self.node).unwrap_or_default();
-        own.retain(|way, outcome| match outcome {
-            Outcome::Worked(place) => self.places.get(way) == Some(&*place),
-            Outcome::Blocked { .. } => self.places.contains_key(way),
+        own.retain(|path, outcome| match outcome {
+            Outcome::Worked(place) => self.places.get(path) == Some(&*place),
+            Outcome::Blocked { .. } => self.places.contains_key(path),
         });
-        for way in worked {
-            if let Some(place) = self.places.get(way) {
-                own.insert(*way, Outcome::Worked(place.clone()));
+        for path in worked {
+            if let Some(place) = self.places.get(path) {
+                own.insert(*path, Outcome::Worked(place.clone()));
             }
         }
         if !own.is_empty() {
@@ -180,13 +180,13 @@ impl Ways {
         }
     }
 
-    /// Each way, with those of `nodes` at which it is not proven.
-    pub fn views(&self, mut results: WayResults, nodes: &[String]) -> Vec<WayView> {
+    /// Each path, with those of `nodes` at which it is not proven.
+    pub fn views(&self, mut results: AccessPathResults, nodes: &[String]) -> Vec<WayView> {
         self.update(&mut results, &[]);
         let mut views = Vec::new();
-        for way in self.places.keys() {
-            let untested_at = nodes.iter().filter(|node| !results.has_worked(node, *way)).cloned().collect();
-            views.push(WayView { name: way.name().to_owned(), untested_at });
+        for path in self.places.keys() {
+            let untested_at = nodes.iter().filter(|node| !results.has_worked(node, *path)).cloned().collect();
+            views.push(WayView { name: path.name().to_owned(), untested_at });
         }
         views
     }
@@ -214,27 +214,27 @@ fn shared_admin_listeners(config: &Config) -> Vec<ListenAddress> {
 mod tests {
     use super::*;
 
-    fn ways(node: &str, entrance: &Entrance, phone_port: u16) -> Ways {
+    fn ways(node: &str, entrance: &Entrance, phone_port: u16) -> AccessPaths {
         let place = |port| Place { voter_id: 1, machine: None, entrance: entrance.clone(), ports: vec![port] };
-        let places = [(Way::PhonePage, place(phone_port)), (Way::AdminPage, place(8480))].into();
-        Ways { node: node.to_owned(), places }
+        let places = [(AccessPath::PhonePage, place(phone_port)), (AccessPath::AdminPage, place(8480))].into();
+        AccessPaths { node: node.to_owned(), places }
     }
 
     /// The nodes at which the phone page and the admin page are untested.
-    fn untested(ways: &Ways, results: &WayResults) -> Vec<String> {
-        let views = ways.views(results.clone(), &["node1", "node2"].map(str::to_owned));
+    fn untested(paths: &AccessPaths, results: &AccessPathResults) -> Vec<String> {
+        let views = paths.views(results.clone(), &["node1", "node2"].map(str::to_owned));
         views.iter().map(|view| view.untested_at.join(" ")).collect()
     }
 
     #[test]
     fn a_client_proves_only_its_own_way_at_its_own_node_and_place() {
         let [one, two] = ["node1", "node2"].map(|node| ways(node, &Entrance::Any, 443));
-        let mut results = WayResults::default();
-        one.update(&mut results, &[Way::PhonePage, Way::AdminPage]);
+        let mut results = AccessPathResults::default();
+        one.update(&mut results, &[AccessPath::PhonePage, AccessPath::AdminPage]);
         assert_eq!(untested(&one, &results), ["node2", "node2"]);
-        two.update(&mut results, &[Way::AdminPage, Way::FromLync]);
+        two.update(&mut results, &[AccessPath::AdminPage, AccessPath::FromLync]);
         assert_eq!(untested(&one, &results), ["node2", ""]);
-        two.update(&mut results, &[Way::PhonePage]);
+        two.update(&mut results, &[AccessPath::PhonePage]);
         assert_eq!(untested(&one, &results), ["", ""]);
         assert_eq!(untested(&ways("node1", &Entrance::Any, 8443), &results), ["node1", ""]);
         assert_eq!(untested(&ways("node1", &Entrance::Name("new".into()), 443), &results), ["node1", "node1"]);
@@ -243,14 +243,14 @@ mod tests {
     #[test]
     fn each_blocked_way_stays_blocked_until_a_client_takes_it_or_it_is_turned_off() {
         let two = ways("node2", &Entrance::Any, 443);
-        let mut results = WayResults::default();
-        for way in [Way::PhonePage, Way::AdminPage, Way::FromLync] {
-            results.block("node2", way, way.name());
+        let mut results = AccessPathResults::default();
+        for path in [AccessPath::PhonePage, AccessPath::AdminPage, AccessPath::FromLync] {
+            results.block("node2", path, path.name());
         }
         results.forget_successes("node2");
-        two.update(&mut results, &[Way::AdminPage]);
+        two.update(&mut results, &[AccessPath::AdminPage]);
         assert_eq!(results.cause_of_block("node2"), Some("the phone page"));
-        two.update(&mut results, &[Way::PhonePage]);
+        two.update(&mut results, &[AccessPath::PhonePage]);
         assert_eq!(results.cause_of_block("node2"), None);
     }
 
@@ -258,10 +258,10 @@ mod tests {
     fn a_page_counts_only_at_the_pairs_address_or_name() {
         let (address, name) = (Entrance::Address([10, 0, 0, 20].into()), Entrance::Name("pair".into()));
         for (entrance, client, listener, host, expected) in [
-            (&address, "10.1.0.9", "10.0.0.20:443", "alias", Some(Way::PhonePage)),
+            (&address, "10.1.0.9", "10.0.0.20:443", "alias", Some(AccessPath::PhonePage)),
             (&address, "10.1.0.9", "10.0.0.1:443", "pair", None),
             (&address, "10.0.0.20", "10.0.0.20:443", "pair", None),
-            (&name, "10.0.0.30", "10.0.0.1:8480", "Pair", Some(Way::AdminPage)),
+            (&name, "10.0.0.30", "10.0.0.1:8480", "Pair", Some(AccessPath::AdminPage)),
             (&name, "10.1.0.9", "10.0.0.1:8480", "node1", None),
         ] {
             let page = Page { client: client.parse().unwrap(), listener: listener.parse().unwrap(), host: host.into() };

@@ -52,7 +52,7 @@ impl PhonePage {
             return PageAccess::Closed;
         }
         let record = self.record(user);
-        if accounts.users.contains(&key(user)) || self.has_way_in(&accounts.book, user, &record, 0) {
+        if accounts.users.contains(&key(user)) || self.has_access(&accounts.book, user, &record, 0) {
             return PageAccess::Open;
         }
         let has_had_page = record.domain_owner().is_some()

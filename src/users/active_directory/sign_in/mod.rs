@@ -134,7 +134,7 @@ impl DomainAccounts {
             return Err(NotSignedIn::Unknown.into());
         }
         let guid = self.find(name).await?.ok_or(NotSignedIn::Unknown)?.guid;
-        let _turn = self.turns[fingerprint(guid.to_string().as_bytes()) as usize % CHECKS_MAX].lock().await;
+        let _guard = self.turns[fingerprint(guid.to_string().as_bytes()) as usize % CHECKS_MAX].lock().await;
         let (server, mut answer) = self.servers.request(&guid.condition(), groups).await?;
         let person = answer.people.pop().ok_or(NotSignedIn::Unknown)?;
         let account = person.account.name.clone();

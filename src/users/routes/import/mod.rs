@@ -136,7 +136,7 @@ async fn import(
     let ImportOptions { name, dry_run, replace, accept_loss, columns, sheet, encoding, version } = how;
     let users = Users::for_change(&*state.backend())?;
     let limits = &users.config.users;
-    let (bytes, turn) = imports.receive(request, limits).await?;
+    let (bytes, permit) = imports.receive(request, limits).await?;
     let Upload { name, bytes, sheets, notes, is_ambiguous } = Upload::from_file(name, bytes, sheet, limits).await?;
     let encoding = encoding.filter(|_| sheets.is_empty());
     if replace && is_ambiguous {
@@ -162,10 +162,10 @@ async fn import(
         let shown = if dry_run { list_version(&feature) } else { String::new() };
         let plan = Plan::new(&feature.register().present_list(), (&name, bytes), &rules, &answers, terms);
         let is_outdated = version.is_some_and(|version| version != list_version(&feature));
-        ((!is_outdated).then_some(plan), shown, turn)
+        ((!is_outdated).then_some(plan), shown, permit)
     };
-    let (mut plan, shown, _turn) = match state.scans.run(state.backend(), planning).await {
-        Ok((Some(Ok(plan)), shown, turn)) => (plan, shown, turn),
+    let (mut plan, shown, _permit) = match state.scans.run(state.backend(), planning).await {
+        Ok((Some(Ok(plan)), shown, permit)) => (plan, shown, permit),
         Ok((None, ..)) => return Ok(error_response(StatusCode::CONFLICT, OUTDATED)),
         Ok((Some(Err(error)), ..)) => return Ok(error_response(StatusCode::CONFLICT, error.to_string())),
         Err(unanswered) => return Ok(unanswered.into_response()),

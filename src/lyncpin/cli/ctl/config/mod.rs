@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use clap::Subcommand;
 use lyncpin_node::clock::utc;
-use lyncpin_node::countdown::Countdown;
+use lyncpin_node::countdown::StallTimer;
 use lyncpin_proto::config::site::{SECTIONS, set};
 use lyncpin_site::settings::view::{SettingsChange, SettingsChangedView, SettingsVersionView, SettingsView};
 use serde_json::{Value, json};
@@ -120,15 +120,15 @@ fn change_to(path: &Path, present: &SettingsView) -> Result<SettingsChange, Fail
 
 /// Waits until all running nodes use a version, and the settings are as wanted. Returns the state of the nodes in words.
 fn until_in_use(call: &Call, version: u64, is_wanted: impl Fn(&SettingsView) -> bool) -> Result<String, Failed> {
-    let mut countdown = Countdown::begin();
+    let mut stall_timer = StallTimer::begin();
     let mut all_answered_at = Instant::now();
     let mut failure = None;
-    while countdown.stalled_for() < ROLLOUT_TIMEOUT {
+    while stall_timer.stalled_for() < ROLLOUT_TIMEOUT {
         sleep(POLL_INTERVAL);
         // Err: the node is replacing its gateway.
         let (Ok(view), Ok(all)) = (call.get(SETTINGS), call.get(VERSIONS)) else { continue };
         let view: SettingsView = read(view)?;
-        countdown.observe(view.nodes.iter().filter_map(|node| node.sessions_to_move).sum());
+        stall_timer.observe(view.nodes.iter().filter_map(|node| node.sessions_to_move).sum());
         let all: Vec<SettingsVersionView> = read(all)?;
         if let Some(rollback) = all.iter().find(|later| later.version > version && later.is_rollback) {
             return Err(Failed::Reason(format!("{} {}", rollback.author, rollback.comment)));

@@ -22,7 +22,7 @@ use lyncpin_node::store::cluster_node::{ClusterNode, FEATURE_LEVEL, StatusSource
 use lyncpin_proto::alert::Tag;
 use lyncpin_proto::id::Timestamp;
 use lyncpin_site::node_status::NodeStatus;
-use lyncpin_site::pair_address::PairAddress;
+use lyncpin_site::pair_address::VirtualIp;
 use lyncpin_site::turn;
 use lyncpin_users::alerts::{correct_refusal_advice, users_differ};
 
@@ -302,8 +302,8 @@ impl<D: Backend> StatusSource for NodeStatusSource<D> {
         let node = backend.node();
         let published = (&*backend as &dyn Backend).feature::<PublishedStatus>();
         let memory_limit = published.ok().and_then(|status| status.latest().memory_limit);
-        let pair_address = (&*backend as &dyn Backend).feature::<PairAddress>();
-        let user_ports = pair_address.map(|feature| feature.user_ports()).unwrap_or_default();
+        let virtual_ip = (&*backend as &dyn Backend).feature::<VirtualIp>();
+        let user_ports = virtual_ip.map(|feature| feature.user_ports()).unwrap_or_default();
         // Err: never, every field can be written.
         serde_json::to_vec(&NodeStatus { node, refusals, memory_limit, user_ports }).unwrap_or_default()
     }

@@ -57,7 +57,7 @@ fn retention_ms(purpose: Purpose) -> u64 {
 
 /// Why a session asks for a monitor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Occasion {
+pub enum MonitorReason {
     /// The session has had a monitor before, or is a watch.
     Recovery,
     /// A user waits for the session's first monitor.
@@ -128,7 +128,7 @@ pub enum Receipt {
 /// The facts about the phone system that change the table's requests.
 #[derive(Debug, Default)]
 pub struct Abilities {
-    /// The driver derives all events from a picture of its own, so its monitors cost nothing and cannot get lost.
+    /// The driver derives all events from a cache of its own, so its monitors cost nothing and cannot get lost.
     has_monitors_in_driver: bool,
     /// A standby of either node may hold monitors that it gives up at a limit.
     has_standby: bool,
@@ -202,14 +202,14 @@ impl Phones {
             is_followed: phone.is_followed(),
             presence: phone.presence(&self.abilities),
             sessions: running.map(|subscriber| subscriber.session.clone()).collect(),
-            has_calls: !phone.picture.calls.is_empty(),
+            has_calls: !phone.cache.calls.is_empty(),
         })
     }
 
     /// Whether the phone system has reported a phone of this session as out of service.
     pub fn is_out_of_service(&self, session: &SessionId) -> bool {
         let devices = self.devices_of(session);
-        devices.iter().filter_map(|device| self.all.get(device)).any(|phone| phone.picture.out_of_service.is_some())
+        devices.iter().filter_map(|device| self.all.get(device)).any(|phone| phone.cache.out_of_service.is_some())
     }
 
     pub fn device_of_monitor(&self, xref: &str) -> Option<Arc<str>> {
@@ -223,7 +223,7 @@ impl Phones {
 
     /// Whether a snapshot and the events since have shown all calls of the phone.
     pub fn has_snapshot(&self, device: &str) -> bool {
-        self.all.get(device).is_some_and(|phone| phone.picture.validity(Part::Calls) == Validity::Current)
+        self.all.get(device).is_some_and(|phone| phone.cache.validity(Part::Calls) == Validity::Current)
     }
 
     pub fn sessions_of(&self, device: &str) -> Vec<SessionId> {
@@ -343,7 +343,7 @@ impl Phones {
 
     fn confirm(&self, query: &Synchronise) -> Option<Outcome> {
         let (part, device) = Part::read_by(&query.service)?;
-        self.all.get(device)?.picture.confirm(part, query.recorded?)
+        self.all.get(device)?.cache.confirm(part, query.recorded?)
     }
 
     fn answer(&mut self, session: SessionId, request_id: RequestId, result: Result<Outcome, LinkFailed>) {

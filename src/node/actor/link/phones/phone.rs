@@ -8,7 +8,7 @@ use lyncpin_proto::id::{Timestamp, SessionId};
 use lyncpin_proto::machine::server_choice::Presence;
 use lyncpin_proto::machine::session::SNAPSHOT_RETRY_MS;
 
-use super::picture::{Part, Picture, Validity};
+use super::picture::{Part, PhoneCache, Validity};
 use super::queue::Priority;
 use super::subscriber::{Stage, Subscriber};
 use super::{Abilities, Notice, REFUSED_MS, RETENTION_MS, RETRY_MS, retention_ms};
@@ -40,7 +40,7 @@ pub enum Trust {
     Renewing,
 }
 
-/// A phone with its monitor, its picture and its subscribers.
+/// A phone with its monitor, its cache and its subscribers.
 #[derive(Debug, Default)]
 pub struct Phone {
     pub device: Arc<str>,
@@ -56,7 +56,7 @@ pub struct Phone {
     pub needs_probe: bool,
     /// The monitor that a probe has replaced, until it is stopped.
     pub replaced: Option<Arc<str>>,
-    pub picture: Picture,
+    pub cache: PhoneCache,
     /// The table's sequence number at the monitor's start, and at its last event.
     pub started_seq: u64,
     pub event_seq: u64,
@@ -113,15 +113,15 @@ impl Phone {
     }
 
     pub fn is_followed(&self) -> bool {
-        self.xref.is_some() && self.picture.validity(Part::Calls) != Validity::Unread
+        self.xref.is_some() && self.cache.validity(Part::Calls) != Validity::Unread
     }
 
     pub fn presence(&self, abilities: &Abilities) -> Presence {
         if self.xref.is_none() {
             self.without_monitor
-        } else if abilities.has_own_calls && !self.picture.calls.is_empty() {
+        } else if abilities.has_own_calls && !self.cache.calls.is_empty() {
             Presence::InCall
-        } else if self.picture.out_of_service.is_some() {
+        } else if self.cache.out_of_service.is_some() {
             Presence::Absent
         } else if self.is_followed() {
             Presence::Served
@@ -176,27 +176,27 @@ impl Phone {
         if self.needs_check {
             return Some((Priority::Settings, Step::Read(Part::Calls)));
         }
-        if self.needs_probe && self.trust == Trust::Trusted && self.picture.calls.is_empty() {
+        if self.needs_probe && self.trust == Trust::Trusted && self.cache.calls.is_empty() {
             return Some((Priority::Audit, Step::Probe));
         }
 
         if priority != Some(Priority::Standby) {
             return None;
         }
-        let unread = abilities.settings.iter().find(|part| self.picture.validity(**part) == Validity::Unread)?;
+        let unread = abilities.settings.iter().find(|part| self.cache.validity(**part) == Validity::Unread)?;
         Some((Priority::StandbySettings, Step::Read(*unread)))
     }
 
-    /// Only an idle phone is probed. If the picture has calls, a snapshot first shows whether they still exist.
+    /// Only an idle phone is probed. If the cache has calls, a snapshot first shows whether they still exist.
     pub fn plan_probe(&mut self, now: Timestamp) {
         self.silent_since = now;
         self.needs_probe = true;
-        self.needs_check |= !self.picture.calls.is_empty();
+        self.needs_check |= !self.cache.calls.is_empty();
     }
 
     /// Events were lost before the present monitor began, so the calls and settings must be read again.
     pub fn synchronise_again(&mut self, notices: &mut Vec<Notice>) {
-        if self.picture.out_of_service.is_some() {
+        if self.cache.out_of_service.is_some() {
             // Only the first event of a monitor shows whether that is still true.
             self.trust = Trust::Renewing;
         } else {
@@ -219,7 +219,7 @@ impl Phone {
                 Stage::Requesting(request_id) => {
                     let result = Ok(Outcome::MonitorStart { xref: xref.to_string(), existing_calls: None });
                     notices.push(Notice::Deliver(session.clone(), FromLink::Completed { request_id: *request_id, result }));
-                    let out_of_service = self.picture.out_of_service.as_deref().cloned();
+                    let out_of_service = self.cache.out_of_service.as_deref().cloned();
                     for body in out_of_service.into_iter().chain(std::mem::take(&mut subscriber.undelivered)) {
                         notices.push(event_for(session, xref, body));
                     }
@@ -229,7 +229,7 @@ impl Phone {
                     }
                 }
                 // A session with calls takes its own snapshot in any case.
-                Stage::Interrupted if is_followed || subscriber.has_calls || !self.picture.calls.is_empty() => {
+                Stage::Interrupted if is_followed || subscriber.has_calls || !self.cache.calls.is_empty() => {
                     notices.push(Notice::Resume(session.clone()));
                     subscriber.stage = Stage::Notified;
                 }
@@ -254,7 +254,7 @@ impl Phone {
             if subscriber.session == *session
                 && let Stage::Expected(expected) = &mut subscriber.stage
             {
-                expected.forget_ended_calls(&self.picture.calls);
+                expected.forget_ended_calls(&self.cache.calls);
                 for call in known_calls {
                     expected.call_events.retain(|event| event.call() != Some(call.as_str()));
                 }
@@ -274,17 +274,17 @@ impl Phone {
             self.trust = Trust::Trusted;
         }
         // A renewed monitor repeats that the phone is out of service.
-        if self.picture.out_of_service.as_deref() == Some(event) {
+        if self.cache.out_of_service.as_deref() == Some(event) {
             return;
         }
 
-        self.picture.apply(&self.device, event);
+        self.cache.apply(&self.device, event);
         for subscriber in &mut self.subscribers {
             match &mut subscriber.stage {
                 Stage::Served { xref } => notices.push(event_for(&subscriber.session, xref, event.clone())),
                 _ if event.call().is_none() => subscriber.keep(event),
                 Stage::Expected(expected) => {
-                    expected.keep_call_event(event, &self.picture.calls);
+                    expected.keep_call_event(event, &self.cache.calls);
                     notices.push(Notice::Wake(subscriber.session.clone()));
                 }
                 _ => {}
@@ -295,14 +295,14 @@ impl Phone {
     /// Whether this answer shows the beginning or the end of a call that the monitor should have reported.
     pub fn is_contradicted_by(&self, result: &Result<Outcome, LinkFailed>) -> bool {
         let Ok(Outcome::SnapshotDevice { calls, service_xref: None }) = result else { return false };
-        if self.picture.validity(Part::Calls) == Validity::Unread {
+        if self.cache.validity(Part::Calls) == Validity::Unread {
             return false;
         }
         if calls.is_empty() {
-            return !self.picture.calls.is_empty() && self.subscribers.iter().any(|subscriber| subscriber.has_calls);
+            return !self.cache.calls.is_empty() && self.subscribers.iter().any(|subscriber| subscriber.has_calls);
         }
         let mut running = calls.iter().filter(|call| call.states.first() != Some(&LocalState::Null));
-        running.any(|call| !self.picture.calls.contains(&call.connection.call))
+        running.any(|call| !self.cache.calls.contains(&call.connection.call))
     }
 
     /// Whether the request is repeated after a limit of monitors. A client whose first monitor is refused does not ask again.
@@ -381,7 +381,7 @@ impl Phone {
                 subscriber.stage = Stage::Notified;
             }
         }
-        self.picture = Picture::default();
+        self.cache = PhoneCache::default();
         self.trust = Trust::Trusted;
         self.xref.take()
     }

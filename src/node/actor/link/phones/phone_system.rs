@@ -9,7 +9,7 @@ use lyncpin_proto::machine::server_choice::Presence;
 
 use super::audit::Audit;
 use super::phone::{Step, Trust};
-use super::picture::{Part, Picture, Validity};
+use super::picture::{Part, PhoneCache, Validity};
 use super::queue::{Job, Priority, Queue};
 use super::subscriber::{Expectation, Stage};
 use super::{Notice, Phones, RETENTION_MS, RETRY_MS, ROOM_RETRY_MS, Receipt, Request};
@@ -178,7 +178,7 @@ impl Phones {
             // The id was free, so the other phone's monitor has ended without a message.
             phone.xref = None;
             phone.trust = Trust::Trusted;
-            phone.picture = Picture::default();
+            phone.cache = PhoneCache::default();
             self.suspect(&other, now);
             self.retry_at(&other, now.after_ms(RETRY_MS));
             self.update(&other, now);
@@ -248,7 +248,7 @@ impl Phones {
 
         let is_overtaken = seq < phone.event_seq;
         let is_contradicted = !is_overtaken && phone.is_contradicted_by(result);
-        phone.picture.read(part, result, is_overtaken);
+        phone.cache.read(part, result, is_overtaken);
         for subscriber in &mut phone.subscribers {
             if part == Part::Calls && matches!(subscriber.stage, Stage::Served { .. }) {
                 subscriber.is_new = false;
@@ -292,7 +292,7 @@ impl Phones {
     /// An event of this monitor could not be read.
     pub fn miss_event(&mut self, xref: &str) {
         let Some(phone) = self.by_xref.get(xref).and_then(|device| self.all.get_mut(device)) else { return };
-        phone.picture.outdate(Validity::Uncertain);
+        phone.cache.outdate(Validity::Uncertain);
         for subscriber in &phone.subscribers {
             if matches!(subscriber.stage, Stage::Served { .. }) {
                 self.notices.push(Notice::Deliver(subscriber.session.clone(), FromLink::Missed));
@@ -303,7 +303,7 @@ impl Phones {
     /// A message could not be read. It may have been an event of any phone.
     pub fn miss_message(&mut self) {
         for phone in self.all.values_mut() {
-            phone.picture.outdate(Validity::Uncertain);
+            phone.cache.outdate(Validity::Uncertain);
         }
     }
 
@@ -311,7 +311,7 @@ impl Phones {
     pub fn lose_events(&mut self, now: Timestamp) {
         for device in self.sorted_devices() {
             if let Some(phone) = self.all.get_mut(&device) {
-                phone.picture.outdate(Validity::Unread);
+                phone.cache.outdate(Validity::Unread);
             }
             self.update(&device, now);
         }

@@ -1,6 +1,6 @@
-//! What one monitor has shown of its phone. A picture begins empty with each monitor.
+//! What one monitor has shown of its phone. A cache begins empty with each monitor.
 //!
-//! The picture only ever confirms a session's record. If both show an idle phone or the same setting, a session that
+//! The cache only ever confirms a session's record. If both show an idle phone or the same setting, a session that
 //! starts needs no request. If the two differ, the phone system is asked.
 
 use lyncpin_cti::LinkFailed;
@@ -8,7 +8,7 @@ use lyncpin_proto::csta::{EventBody, FORWARDING_TYPES, Failure, LocalState, Outc
 use lyncpin_proto::machine::call::{CALLS_MAX, Call, Calls, is_turned_away};
 use lyncpin_proto::machine::device::is_same_device;
 
-/// A part of the picture that one request reads, and that events keep current afterwards.
+/// A part of the cache that one request reads, and that events keep current afterwards.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Part {
     Calls,
@@ -50,7 +50,7 @@ pub enum Validity {
 
 /// The calls and settings of a phone, under the phone system's ids.
 #[derive(Debug, Default)]
-pub struct Picture {
+pub struct PhoneCache {
     validity: [Validity; 3],
     pub calls: Calls,
     is_do_not_disturb: bool,
@@ -59,7 +59,7 @@ pub struct Picture {
     pub out_of_service: Option<Box<EventBody>>,
 }
 
-impl Picture {
+impl PhoneCache {
     pub fn validity(&self, part: Part) -> Validity {
         self.validity[part as usize]
     }

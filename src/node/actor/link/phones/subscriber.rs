@@ -25,7 +25,7 @@ pub struct Subscriber {
     pub has_calls: bool,
     /// It has just signed in, so its user expects no calls yet.
     pub is_new: bool,
-    /// The picture may answer its next snapshot: it has sent neither a command nor a snapshot for this monitor.
+    /// The cache may answer its next snapshot: it has sent neither a command nor a snapshot for this monitor.
     pub awaits_first_snapshot: bool,
     /// The last event of each kind about the phone itself, until the monitor is granted. No snapshot shows these.
     pub undelivered: Vec<EventBody>,
@@ -159,9 +159,9 @@ impl Subscriber {
     /// Keeps an event about the phone itself. A standby and a trial keep none, because another monitor reports them.
     pub fn keep(&mut self, event: &EventBody) {
         self.undelivered.retain(|earlier| !is_of_same_state(earlier, event));
-        let is_in_picture = matches!(event, EventBody::OutOfService { .. });
+        let is_cached = matches!(event, EventBody::OutOfService { .. });
         let is_onlooker = matches!(self.purpose(), Some(Purpose::Standby | Purpose::Trial));
-        if !is_in_picture && !is_onlooker && self.undelivered.len() < UNDELIVERED_MAX {
+        if !is_cached && !is_onlooker && self.undelivered.len() < UNDELIVERED_MAX {
             self.undelivered.reserve_exact(1);
             self.undelivered.push(event.clone());
         }

@@ -9,7 +9,7 @@ use super::phone::Trust;
 use super::picture::Part;
 use super::queue::{Job, Priority};
 use super::subscriber::{Expectation, Stage};
-use super::{Occasion, Phones, Receipt, Request, retention_ms};
+use super::{MonitorReason, Phones, Receipt, Request, retention_ms};
 use crate::actor::messages::{self, Purpose, Synchronise};
 
 impl Phones {
@@ -81,15 +81,15 @@ impl Phones {
         session: &SessionId,
         request_id: RequestId,
         device: &str,
-        occasion: Occasion,
+        reason: MonitorReason,
         has_calls: bool,
         now: Timestamp,
     ) {
-        let is_new = occasion != Occasion::Recovery;
+        let is_new = reason != MonitorReason::Recovery;
         // Such a driver must learn of each sign-in, because it then checks the phone, or logs its user on again.
         let is_for_driver = is_new && self.abilities.has_monitors_in_driver;
         let phone = self.entry(&device.into());
-        let is_tested = occasion == Occasion::Test && phone.picture.calls.is_empty();
+        let is_tested = reason == MonitorReason::Test && phone.cache.calls.is_empty();
         if (is_for_driver || is_tested) && phone.xref.is_some() {
             phone.trust = Trust::Renewing;
         }
@@ -98,7 +98,7 @@ impl Phones {
         let subscriber = self.add(session, &device);
         subscriber.has_calls = has_calls;
         subscriber.is_new = is_new;
-        subscriber.awaits_first_snapshot = occasion != Occasion::Test;
+        subscriber.awaits_first_snapshot = reason != MonitorReason::Test;
         if let Stage::Requesting(earlier) = std::mem::replace(&mut subscriber.stage, Stage::Requesting(request_id)) {
             // The new MonitorStart replaces an earlier one, which still needs its result.
             self.answer(session.clone(), earlier, Err(LinkFailed::NotSent));
@@ -141,7 +141,7 @@ impl Phones {
         }
     }
 
-    /// Answers a session's query from the picture, or queues it.
+    /// Answers a session's query from the cache, or queues it.
     pub fn query(&mut self, mut query: Synchronise) {
         let priority = self.prepare_query(&mut query);
         match self.confirm(&query) {
@@ -150,7 +150,7 @@ impl Phones {
         }
     }
 
-    /// Returns the priority of a query. For a snapshot, it also decides whether the picture may answer.
+    /// Returns the priority of a query. For a snapshot, it also decides whether the cache may answer.
     fn prepare_query(&mut self, query: &mut Synchronise) -> Priority {
         let device = match Part::read_by(&query.service) {
             Some((Part::Calls, device)) => device,
@@ -160,7 +160,7 @@ impl Phones {
         let Some(subscriber) = self.subscriber(&query.session, device) else { return Priority::Calls };
 
         let is_first = std::mem::take(&mut subscriber.awaits_first_snapshot);
-        // A later snapshot checks the events, and so does that of a test. The picture cannot do that.
+        // A later snapshot checks the events, and so does that of a test. The cache cannot do that.
         query.recorded = if is_first && !subscriber.has_calls { Some(false) } else { None };
         if subscriber.has_calls || (is_first && !subscriber.is_new) {
             return Priority::Calls;
@@ -169,7 +169,7 @@ impl Phones {
         if subscriber.is_new { Priority::SignIn } else { Priority::Unmonitored }
     }
 
-    /// The request for a session's service that goes to the phone system now. The picture learns from its result.
+    /// The request for a session's service that goes to the phone system now. The cache learns from its result.
     pub fn pass(&mut self, session: SessionId, request_id: RequestId, service: Service, now: Timestamp) -> Request {
         let read = Part::read_by(&service);
         if service.changes_world() || matches!(read, Some((Part::Calls, _))) {

@@ -62,14 +62,14 @@ impl Site {
         RequestId(self.requests)
     }
 
-    fn start(&mut self, n: usize, occasion: Occasion) {
+    fn start(&mut self, n: usize, reason: MonitorReason) {
         let client = self.clients.entry(n).or_default();
         (client.is_up, client.xref) = (true, None);
         let has_calls = client.shows_call;
         let request_id = self.next_request_id(n);
         let known_calls = Vec::from_iter(has_calls.then(|| "1".to_owned()));
         self.table.replay_calls(&session(n), &device(n), &known_calls);
-        self.table.subscribe(&session(n), request_id, &device(n), occasion, has_calls, self.now);
+        self.table.subscribe(&session(n), request_id, &device(n), reason, has_calls, self.now);
     }
 
     fn query(&mut self, n: usize, part: Part, recorded: Option<bool>) {
@@ -119,7 +119,7 @@ impl Site {
             FromLink::Event(event) => {
                 assert_eq!(client.xref.as_ref(), Some(&event.xref));
                 match event.body {
-                    EventBody::MonitorStopped => self.start(n, Occasion::Recovery),
+                    EventBody::MonitorStopped => self.start(n, MonitorReason::Recovery),
                     body => client.shows_call = matches!(body, EventBody::ServiceInitiated { .. }),
                 }
             }
@@ -132,7 +132,7 @@ impl Site {
             for notice in self.table.take_notices() {
                 match notice {
                     Notice::Deliver(to, message) => self.deliver(&to, message),
-                    Notice::Resume(to) => self.start(to.as_str().parse().unwrap(), Occasion::Recovery),
+                    Notice::Resume(to) => self.start(to.as_str().parse().unwrap(), MonitorReason::Recovery),
                     _ => {}
                 }
             }
@@ -263,7 +263,7 @@ impl Site {
         let mut site = Self::default();
         site.table.set_features(None);
         for n in sessions {
-            site.start(*n, Occasion::Recovery);
+            site.start(*n, MonitorReason::Recovery);
         }
         site.finish();
         site
@@ -281,8 +281,8 @@ proptest! {
         let mut site = Site { allows_second_monitor, ..Site::with_sessions(&[]) };
         for (step, n, choice) in steps {
             match step {
-                0 => site.start(n, Occasion::Recovery),
-                1 => site.start(n, if choice == 2 { Occasion::Test } else { Occasion::SignIn }),
+                0 => site.start(n, MonitorReason::Recovery),
+                1 => site.start(n, if choice == 2 { MonitorReason::Test } else { MonitorReason::SignIn }),
                 2 => site.leave(n),
                 3 if !site.clients.contains_key(&n) => {
                     site.expect(n, [Purpose::Standby, Purpose::Takeover, Purpose::Switchover][choice]);
@@ -306,7 +306,7 @@ proptest! {
             site.finish();
             for n in 0..SESSIONS {
                 if site.clients.get(&n).is_some_and(|it| it.is_up && it.open.is_none() && it.xref.is_none()) {
-                    site.start(n, Occasion::Recovery);
+                    site.start(n, MonitorReason::Recovery);
                 }
             }
             site.wait(RETENTION_MS);
@@ -348,7 +348,7 @@ fn a_command_puts_its_phone_first() {
     let mut site = Site::with_sessions(&[0, 1, 2]);
     site.table.set_has_calls(&session(0), true, site.now);
     site.interrupt();
-    site.start(2, Occasion::Recovery);
+    site.start(2, MonitorReason::Recovery);
     site.table.hurry(&session(2), site.now);
     assert_eq!(site.finish()[0], "MonitorStart 2");
 }
@@ -361,7 +361,7 @@ fn a_standby_asks_only_for_what_differs_from_the_record() {
     site.begin_or_end_call(0);
     site.begin_or_end_call(0);
     site.report(0, EventBody::DoNotDisturb { device: DeviceRef::NotKnown, on: true });
-    site.start(0, Occasion::Recovery);
+    site.start(0, MonitorReason::Recovery);
     site.execute_notices();
     site.query(0, Part::DoNotDisturb, Some(true));
     site.query(0, Part::Forwarding, Some(false));
@@ -373,12 +373,12 @@ fn a_standby_asks_only_for_what_differs_from_the_record() {
 
 #[test]
 fn a_monitor_that_has_ended_without_a_message_is_renewed() {
-    let test: fn(&mut Site) = |site| site.start(3, Occasion::Test);
+    let test: fn(&mut Site) = |site| site.start(3, MonitorReason::Test);
     let unreported_call: fn(&mut Site) = |site| {
         site.begin_or_end_call(0);
         site.query(0, Part::Calls, None);
     };
-    let id_used_again: fn(&mut Site) = |site| site.start(1, Occasion::SignIn);
+    let id_used_again: fn(&mut Site) = |site| site.start(1, MonitorReason::SignIn);
     for (case, reveal) in [test, unreported_call, id_used_again].into_iter().enumerate() {
         let mut site = Site::with_sessions(&[0]);
         site.monitors.clear();
@@ -415,7 +415,7 @@ fn a_call_that_begins_during_a_switchover_is_replayed_unless_it_is_known_or_over
             site.begin_or_end_call(0);
         }
         site.clients.entry(0).or_default().shows_call = is_known;
-        site.start(0, Occasion::Recovery);
+        site.start(0, MonitorReason::Recovery);
         let notices = site.table.take_notices();
         let delivered = notices.iter().filter(|notice| matches!(notice, Notice::Deliver(_, FromLink::Event(_))));
         assert_eq!(delivered.count(), replayed, "{events} events");
@@ -431,7 +431,7 @@ fn a_monitor_that_ends_again_and_again_is_refused_for_a_while() {
     }
     assert_eq!((site.clients[&0].open, &site.clients[&0].xref), (None, &None));
     site.wait(RETENTION_MS);
-    site.start(0, Occasion::Recovery);
+    site.start(0, MonitorReason::Recovery);
     assert_eq!(site.finish(), ["MonitorStart 0", "SnapshotDevice 0"]);
 }
 
@@ -457,7 +457,7 @@ fn a_second_call_is_replayed_unless_its_monitor_has_ended_since() {
         site.expect(0, Purpose::Switchover);
         site.finish();
         site.table.replay_calls(&session(0), "0", &["2".to_owned()]);
-        site.table.subscribe(&session(0), RequestId(1), "0", Occasion::Recovery, true, site.now);
+        site.table.subscribe(&session(0), RequestId(1), "0", MonitorReason::Recovery, true, site.now);
         let mut replayed = Vec::new();
         for notice in site.table.take_notices() {
             if let Notice::Deliver(_, FromLink::Event(event)) = notice {
@@ -509,7 +509,7 @@ fn silent_monitors_are_probed_slowly_until_one_is_found_lost() {
     }
     assert!(site.run(FAST_SILENCE_MS, &[]).is_empty());
     site.monitors.clear();
-    site.start(3, Occasion::Test);
+    site.start(3, MonitorReason::Test);
     site.run(500, &[]);
     assert_eq!(site.monitors.len(), PHONES);
 }
@@ -528,8 +528,8 @@ fn monitors_do_not_pile_up_while_the_phone_system_refuses_stops() {
 #[test]
 fn simultaneous_sign_ins_all_get_their_monitors_before_their_snapshots() {
     let mut site = Site::with_sessions(&[]);
-    site.start(0, Occasion::SignIn);
-    site.start(1, Occasion::SignIn);
+    site.start(0, MonitorReason::SignIn);
+    site.start(1, MonitorReason::SignIn);
     assert_eq!(site.finish(), ["MonitorStart 0", "MonitorStart 1", "SnapshotDevice 0", "SnapshotDevice 1"]);
 }
 
@@ -538,8 +538,8 @@ fn a_sign_in_shares_a_silent_monitor_and_needs_a_snapshot_only_during_a_call() {
     let mut site = Site::with_sessions(&[0, 1]);
     site.begin_or_end_call(1);
     site.wait(SILENCE_MS / 2);
-    site.start(3, Occasion::SignIn);
-    site.start(4, Occasion::SignIn);
+    site.start(3, MonitorReason::SignIn);
+    site.start(4, MonitorReason::SignIn);
     assert_eq!(site.table.unmonitored(), 0);
     assert_eq!(site.finish(), ["SnapshotDevice 1"]);
     site.begin_or_end_call(0);
@@ -554,7 +554,7 @@ fn monitors_are_probed_only_where_the_probe_reaches_the_phone_system() {
     {
         let link = Cti { address: address.parse().unwrap(), ..Cti::default() };
         let mut site = Site { table: Phones::new(&link), ..Site::default() };
-        site.start(0, Occasion::Recovery);
+        site.start(0, MonitorReason::Recovery);
         site.finish();
         assert_eq!(site.run(SILENCE_MS + SEARCH_MS, &[]).len(), probes, "{address}");
     }
@@ -565,7 +565,7 @@ fn a_sign_in_at_the_limit_of_monitors_waits_a_moment_for_the_standby_to_end() {
     for gets_room in [true, false] {
         let mut site = Site { is_at_limit: true, ..Site::default() };
         site.table.expect_room_from_standby();
-        site.start(0, Occasion::SignIn);
+        site.start(0, MonitorReason::SignIn);
         site.send();
         site.answer(false);
         assert_eq!(site.table.take_notices(), [Notice::MonitorLimit]);

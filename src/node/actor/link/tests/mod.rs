@@ -13,7 +13,7 @@ use tokio::time::{Instant, sleep};
 
 use self::rig::{Rig, fast, in_stopped_time, monitor, snapshot};
 use super::*;
-use crate::actor::messages::{Hurry, Lease};
+use crate::actor::messages::{Prioritise, Lease};
 use crate::actor::node::link_status::{DrainLink, StartLink};
 
 fn completed(request_id: u64, result: Result<Outcome, LinkFailed>) -> FromLink {
@@ -200,7 +200,7 @@ fn a_waiting_user_does_not_wait_for_the_other_phones_after_a_lost_link() {
         pbx.log_in().await;
         assert_eq!(pbx.service().await.1, monitor("alice"));
         assert_eq!(rig.status().await.recovering, 3);
-        rig.link.send(Hurry { session: SessionId::new("carol") }).await.unwrap();
+        rig.link.send(Prioritise { session: SessionId::new("carol") }).await.unwrap();
         assert_eq!([probes[2].next().await, probes[2].next().await], [FromLink::Down, FromLink::Up { generation: 2 }]);
         let command = Service::SetDoNotDisturb { device: "carol".into(), on: true };
         rig.synchronise("carol", 2, monitor("carol"));

@@ -52,6 +52,6 @@ impl Session {
         } else if self.pbx.is_ready() && !self.monitors.is_empty() {
             self.start_sync(cx, effects);
         }
-        self.pump(cx, effects);
+        self.flush_events(cx, effects);
     }
 }

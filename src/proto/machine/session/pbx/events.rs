@@ -106,7 +106,7 @@ impl Session {
         if is_back && !self.pbx.has_snapshot && self.pbx.view == View::Up {
             self.request_snapshot(cx, effects);
         }
-        self.pump(cx, effects);
+        self.flush_events(cx, effects);
     }
 
     /// Reports an event at once, even while a snapshot is pending: the event is applied to that snapshot later.
@@ -252,7 +252,7 @@ impl Session {
         if !self.monitors.is_empty() {
             self.serve_waiting(cx, effects);
         }
-        self.pump(cx, effects);
+        self.flush_events(cx, effects);
     }
 
     /// Translates an event for the client: its line for the monitored device, tel URIs for the others, and the

@@ -282,7 +282,7 @@ impl Session {
         } else {
             self.start_sync(cx, effects);
         }
-        self.pump(cx, effects);
+        self.flush_events(cx, effects);
     }
 
     /// Calls are kept, not cleared, because they continue at the PBX.
@@ -301,7 +301,7 @@ impl Session {
         let report_at = cx.now.after_ms(cx.config.out_of_service_after_ms);
         self.pbx.retry_at = if self.is_out_of_service { None } else { Some(report_at) };
         self.serve_waiting(cx, effects);
-        self.pump(cx, effects);
+        self.flush_events(cx, effects);
     }
 
     /// Events were lost, or a command has no answer: requests a snapshot.
