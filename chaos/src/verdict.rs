@@ -11,7 +11,7 @@ use crate::check::presence::CHANGES_MIN;
 use crate::check::trunk::USES_MIN;
 use crate::check::{self, Finding, Recovery};
 use crate::fault::Kind;
-use crate::history::{Done, FaultSeen, History, Phase, EntryKind};
+use crate::history::{Done, EntryKind, FaultSeen, History, Phase};
 
 /// A run with fewer operations proves nothing.
 const OPERATIONS_PER_S_MIN: u64 = 50;
@@ -184,7 +184,8 @@ fn too_little(history: &History, operations: &Operations, findings: &[Finding]) 
         reasons.extend(check::watched::too_little(history, observed("I28")));
     }
     let has = |wanted: fn(&EntryKind) -> bool| history.entries.iter().any(|entry| wanted(&entry.kind));
-    let has_browser = has(|entry_kind| matches!(entry_kind, EntryKind::Page(crate::history::PageSeen::InBrowser { .. })));
+    let has_browser =
+        has(|entry_kind| matches!(entry_kind, EntryKind::Page(crate::history::PageSeen::InBrowser { .. })));
     if history.run.scenario.starts_with("address") && !has_browser {
         reasons.push("the person in the browser has not finished".to_owned());
     }
@@ -242,8 +243,8 @@ impl RunResult {
         let breaches =
             self.findings.iter().flat_map(|finding| finding.breaches.iter().map(move |breach| (&finding.id, breach)));
         let first = breaches.min_by_key(|(_, breach)| breach.at_us);
-        let reason =
-            first.map(|(id, breach)| format!("{id} broken at {:.1} s: {}", breach.at_us as f64 / 1e6, breach.description));
+        let reason = first
+            .map(|(id, breach)| format!("{id} broken at {:.1} s: {}", breach.at_us as f64 / 1e6, breach.description));
         reason.or_else(|| self.invalid.first().map(|cause| format!("proves nothing: {cause}")))
     }
 

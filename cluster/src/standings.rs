@@ -202,9 +202,13 @@ mod tests {
     #[test]
     fn only_two_other_machines_outvote_a_history() {
         let own = lineage("1111", &[THREE]);
-        let exclusion_reason = |terms, supporters: &[u64]| voter_state(lineage(terms, &[THREE]), supporters).decides(1, &own, Some(3));
+        let exclusion_reason =
+            |terms, supporters: &[u64]| voter_state(lineage(terms, &[THREE]), supporters).decides(1, &own, Some(3));
         assert_eq!(exclusion_reason("112", &[2, 3]), Some(ExclusionReason::Diverged));
-        assert_eq!([exclusion_reason("112", &[2]), exclusion_reason("112", &[1, 2]), exclusion_reason("11112", &[2, 3])], [None; 3]);
+        assert_eq!(
+            [exclusion_reason("112", &[2]), exclusion_reason("112", &[1, 2]), exclusion_reason("11112", &[2, 3])],
+            [None; 3]
+        );
         let first_alone = lineage("12", &[&[(1, "a")]]);
         assert_eq!(voter_state(first_alone.clone(), &[1]).decides(2, &own, Some(3)), None);
         assert_eq!(voter_state(own, &[2, 3]).decides(1, &first_alone, Some(1)), Some(ExclusionReason::Diverged));

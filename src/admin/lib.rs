@@ -41,7 +41,7 @@ pub use self::auth::password::hash_of;
 pub use self::auth::token::create_token_file;
 pub use self::backend::not_ready::{MissingVoters, NotReady};
 pub use self::backend::refusal::{Failure, Refusal};
-pub use self::backend::{AlertSource, Author, Backend, NodeCommand, ApiError};
+pub use self::backend::{AlertSource, ApiError, Author, Backend, NodeCommand};
 pub use self::events::event::{Event, NodeEvent};
 pub use self::http::OPERATOR_HEADER;
 pub use self::http::masking::is_masked_id;

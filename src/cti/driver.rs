@@ -3,13 +3,13 @@
 use lyncpin_proto::alert::Alert;
 use lyncpin_proto::csta::Service;
 use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::link::{LinkRequest, Received, InvokeId, Unreadable};
+use lyncpin_proto::machine::link::{InvokeId, LinkRequest, Received, Unreadable};
 use lyncpin_proto::machine::phone_book::NamedPhone;
 use lyncpin_proto::machine::whole_call::CallNews;
 use serde::{Deserialize, Serialize};
 
 use super::asterisk::block::BlockError;
-use super::centre::{CentreRequest, CentreReport};
+use super::centre::{CentreReport, CentreRequest};
 use super::csta::frame::{FrameError, TooLong};
 use super::csta::invoke::InvokeTableFull;
 use super::icws::wire::LineError;

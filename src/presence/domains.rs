@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use lyncpin_proto::config::{PresencePool, Diagnostic};
+use lyncpin_proto::config::{Diagnostic, PresencePool};
 use lyncpin_proto::machine::directory::{UserIndex, address_of_record};
 
 /// More domains are counted, but not named.

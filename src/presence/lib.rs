@@ -37,4 +37,4 @@ pub use lync_presences::LyncPresences;
 pub use rules_file::{RulesFile, check};
 pub use state::{PoolState, PresenceState, State};
 pub(crate) use worker::run_until;
-pub use worker::{ToCentre, ConnectPool, Setup};
+pub use worker::{ConnectPool, Setup, ToCentre};

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use arc_swap::ArcSwap;
 use lyncpin_proto::config::{
-    Encoding, LastGood, NotText, Presence, Diagnostic, SAVE_AS_UTF8, UNREADABLE, decode, decode_with_remarks, files,
+    Diagnostic, Encoding, LastGood, NotText, Presence, SAVE_AS_UTF8, UNREADABLE, decode, decode_with_remarks, files,
 };
 use parking_lot::Mutex;
 
@@ -179,7 +179,9 @@ impl RulesFile {
             }
             Err(diagnostics) => {
                 for diagnostic in &diagnostics {
-                    tracing::error!("the rules of presence stay as they were until the file is corrected: {diagnostic}");
+                    tracing::error!(
+                        "the rules of presence stay as they were until the file is corrected: {diagnostic}"
+                    );
                 }
                 self.diagnostics.store(Arc::new(diagnostics));
             }

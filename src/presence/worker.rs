@@ -13,7 +13,7 @@ use std::time::Duration;
 use futures_util::future::LocalBoxFuture;
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt, StreamExt};
-use lyncpin_cti::centre::{CentreRequest, CentreBoard, CentreReport, Phone};
+use lyncpin_cti::centre::{CentreBoard, CentreReport, CentreRequest, Phone};
 use lyncpin_node::clock::Clock;
 use lyncpin_node::store::changes::Changes;
 use lyncpin_node::store::{CommitRefused, Records};

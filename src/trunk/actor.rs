@@ -12,7 +12,7 @@ use lyncpin_node::actor::{record, router};
 use lyncpin_node::store::settle::Expected;
 use lyncpin_node::store::{Claims, CommitRefused, try_catch_up};
 use lyncpin_node::supervision::child::SupervisorCommand;
-use lyncpin_proto::id::{Timestamp, SessionId};
+use lyncpin_proto::id::{SessionId, Timestamp};
 use lyncpin_proto::machine::input::FlowId;
 use lyncpin_proto::machine::transaction::fingerprint;
 use lyncpin_proto::sip::Message;
@@ -218,7 +218,8 @@ impl CallActor {
                 Effect::Request(outgoing) => {
                     let flow = self.in_flight.add(&outgoing);
                     let server = self.call.server_of(&outgoing.message);
-                    self.trunk.request(outgoing, Some(RequestingCall { actor: ctx.address().recipient(), flow, server }));
+                    self.trunk
+                        .request(outgoing, Some(RequestingCall { actor: ctx.address().recipient(), flow, server }));
                 }
                 Effect::Respond { peer, flow, message } => self.trunk.respond(&peer, flow, &message),
                 Effect::Tried { peer, is_good } => self.trunk.tried(&peer, is_good),

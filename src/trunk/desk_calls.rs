@@ -60,7 +60,9 @@ fn ringing_entries(trunk: &Trunk, parties: &AnsweredInLync) -> Vec<PhoneCall> {
     let link = config.peer(&parties.peer).and_then(|peer| peer.link.as_deref()).unwrap_or(&parties.peer);
     let session_config = trunk.node.session_config.load_full();
     let numbers = session_config.numbers(link);
-    let Some(device) = session_config.user_index.device_of_number(&parties.called, numbers.system) else { return entries };
+    let Some(device) = session_config.user_index.device_of_number(&parties.called, numbers.system) else {
+        return entries;
+    };
     let line = numbers.shown(device);
     let caller = if parties.caller.is_empty() { String::new() } else { numbers.shown(&parties.caller) };
     let feed = &trunk.node.call_feed;

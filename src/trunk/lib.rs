@@ -128,7 +128,8 @@ impl Trunk {
     ) -> Arc<Self> {
         let tcp = options.tcp.clone();
         let tls = options.tls.clone();
-        let settings = Settings { trunk: options.config.clone(), session_config: node.session_config.load_full(), tcp, tls };
+        let settings =
+            Settings { trunk: options.config.clone(), session_config: node.session_config.load_full(), tcp, tls };
         let trunk = Arc::new_cyclic(|trunk| Self {
             node: node.clone(),
             settings: ArcSwap::from_pointee(settings),

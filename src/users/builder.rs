@@ -16,11 +16,9 @@ use super::file_source::{LocalFile, source_users, source_users_of};
 use super::files::{UserIndex, digest};
 use super::index::Index;
 use super::list::{InUse, UserList};
-use super::records::{
-    Bucket, MANUAL, ManualUser, Head, OutlineOfBucket, OutlineOfUser, SourceUser, head_key, prefix,
-};
+use super::records::{Bucket, Head, MANUAL, ManualUser, OutlineOfBucket, OutlineOfUser, SourceUser, head_key, prefix};
 use super::source_rows::{self, SourceRow};
-use super::waiting::{self, Mask, CONFLICTS};
+use super::waiting::{self, CONFLICTS, Mask};
 
 /// Records, and users, that are merged by themselves after a change. If there are more, all users are merged.
 const CHANGES_MAX: usize = 256;

@@ -6,7 +6,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use lyncpin_admin::feature::{Alerts, Context, Feature};
-use lyncpin_admin::{Figures, ApiError, ServiceView};
+use lyncpin_admin::{ApiError, Figures, ServiceView};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::runtime::{spawn_blocking, spawn_task};
 use lyncpin_node::store::Records;
@@ -23,7 +23,7 @@ use tracing::{error, info, warn};
 use super::active_directory::poll;
 use super::alerts::{users_file_alert, users_view};
 use super::contacts_poll::Contacts;
-use super::files::{UsersFileWatch, Reload};
+use super::files::{Reload, UsersFileWatch};
 use super::identity::RegistryAccess;
 use super::phone_states::PhoneStates;
 use super::requests::source_alerts;
@@ -209,7 +209,9 @@ impl Users {
             }
             Reload::Kept { diagnostics } => {
                 for diagnostic in diagnostics {
-                    error!("the users file is rejected, the previous users stay in use until it is fixed: {diagnostic}");
+                    error!(
+                        "the users file is rejected, the previous users stay in use until it is fixed: {diagnostic}"
+                    );
                 }
             }
         }

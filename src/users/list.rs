@@ -22,7 +22,7 @@ use tokio::sync::Notify;
 use super::UserRefused;
 use super::builder::Basis;
 use super::file_source::{FileRead, LocalFile};
-use super::files::{UserIndex, FileUsers, digest};
+use super::files::{FileUsers, UserIndex, digest};
 use super::index::Index;
 use super::phone_book::BookSlot;
 use super::phone_names::PhoneNames;

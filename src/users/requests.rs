@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use lyncpin_admin::{Backend, Done, ApiError, Refusal, is_masked_id};
+use lyncpin_admin::{ApiError, Backend, Done, Refusal, is_masked_id};
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::machine::directory::{Appearance, user_hash};

@@ -11,7 +11,7 @@ use lyncpin_proto::machine::directory::{Appearance, AppearanceRef};
 use lyncpin_proto::machine::phone_book::{Contact, NamedPhone};
 use lyncpin_proto::machine::user_list::{ListedUser, People, Person, Source};
 
-use super::files::{UserIndex, FileUsers};
+use super::files::{FileUsers, UserIndex};
 use super::records::head_key;
 use super::*;
 

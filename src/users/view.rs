@@ -3,7 +3,7 @@
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash};
 
 use lyncpin_admin::view::schema::one_of;
-use lyncpin_proto::config::{Encoding, Diagnostic};
+use lyncpin_proto::config::{Diagnostic, Encoding};
 use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::machine::user_list::{ListedUser, Person, Source};
 use serde::{Deserialize, Serialize};

@@ -64,7 +64,11 @@ pub fn conflicts(records: &Records) -> Vec<IdentityConflict> {
 }
 
 /// Stores those of the `next` questions that are not among the `former` ones.
-pub async fn add_conflicts(list: &UserList, former: &[IdentityConflict], next: &[IdentityConflict]) -> Result<(), UserRefused> {
+pub async fn add_conflicts(
+    list: &UserList,
+    former: &[IdentityConflict],
+    next: &[IdentityConflict],
+) -> Result<(), UserRefused> {
     let (former, mut next) = (by_key(former), by_key(next));
     next.retain(|key, conflict| former.get(key) != Some(&*conflict));
     let keys: Vec<Arc<str>> = next.keys().cloned().collect();
@@ -72,7 +76,11 @@ pub async fn add_conflicts(list: &UserList, former: &[IdentityConflict], next: &
 }
 
 /// Removes the `former` questions whose people have none among the `next` ones.
-pub async fn remove_conflicts(list: &UserList, former: &[IdentityConflict], next: &[IdentityConflict]) -> Result<(), UserRefused> {
+pub async fn remove_conflicts(
+    list: &UserList,
+    former: &[IdentityConflict],
+    next: &[IdentityConflict],
+) -> Result<(), UserRefused> {
     let next = by_key(next);
     let keys: Vec<Arc<str>> = former.iter().map(key).filter(|key| !next.contains_key(key)).collect();
     list.edit_many(&keys, BATCH, |_, _: Option<&IdentityConflict>| Edit::Remove).await

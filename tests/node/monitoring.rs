@@ -104,7 +104,8 @@ fn each_scrape_job_brings_the_token_and_the_pods_promise_no_scrape_without() {
 fn critical_alerts_go_to_the_pager_and_warnings_wait() {
     require(Program::Amtool);
     for (severity, receiver) in [("critical", "pager"), ("warning", "mail"), ("info", "none")] {
-        let output = send_request("amtool", &format!("config routes test --config.file=alertmanager.yml severity={severity}"));
+        let output =
+            send_request("amtool", &format!("config routes test --config.file=alertmanager.yml severity={severity}"));
         assert_eq!(output.trim(), receiver, "{severity}");
     }
 }

@@ -55,7 +55,8 @@ fn every_product_stays_signed_in_for_hours_by_its_own_refresh() {
             // One a minute, except those that a refresh postpones.
             let keepalives = user.keepalives();
             assert!((150..=180).contains(&keepalives), "{product:?} was sent {keepalives} keep-alives in three hours");
-            let rung = lab.pbx_request(Request::Ring { device: n.to_string(), from: Some("+12065550100".into()) }).await;
+            let rung =
+                lab.pbx_request(Request::Ring { device: n.to_string(), from: Some("+12065550100".into()) }).await;
             assert!(matches!(rung, Reply::Call { .. }), "{rung:?}");
             user.until(Duration::from_secs(10), |view| (!view.calls().is_empty()).then_some(()))
                 .await

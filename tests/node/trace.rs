@@ -11,7 +11,7 @@ use std::time::Duration;
 use lyncpin::gateway::api::API;
 use lyncpin_admin::AdminServer;
 use lyncpin_node::client::Phase;
-use lyncpin_node::trace::{Capture, Line, Direction, LineKind};
+use lyncpin_node::trace::{Capture, Direction, Line, LineKind};
 
 use crate::support::gateway::{Lab, Plan};
 use crate::support::http::{TOKEN, admin_settings};
@@ -295,7 +295,8 @@ fn tshark_reads_every_capture_as_sip() {
     ];
     for (flow, (local, peer)) in (1..).zip(ends) {
         for (direction, body_bytes) in [(Direction::In, 10), (Direction::Out, 70_000), (Direction::In, 1)] {
-            let start = if direction == Direction::In { "INFO sip:rccgw@contoso.com SIP/2.0" } else { "SIP/2.0 200 OK" };
+            let start =
+                if direction == Direction::In { "INFO sip:rccgw@contoso.com SIP/2.0" } else { "SIP/2.0 200 OK" };
             let text = format!(
                 "{start}\r\nVia: SIP/2.0/TLS 192.0.2.10;branch=z9hG4bK1\r\nFrom: <sip:a@contoso.com>;tag=1\r\n\
                  To: <sip:b@contoso.com>;tag=2\r\nCall-ID: {flow}\r\nCSeq: 1 INFO\r\nContent-Type: text/plain\r\n\

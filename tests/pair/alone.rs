@@ -150,8 +150,9 @@ fn sign_ins_and_sign_outs_at_the_pair_and_at_a_node_that_is_alone_all_last() {
         let pair = Pair::start_beside("wan", 1, true, None, serving_alone()).await;
         let account = json!({ "name": "grace", "role": "administrator", "password": PASSWORD });
         assert_eq!(send_request(pair.admin_address(1), "", "POST", "/api/v1/accounts", account).await.0, 200);
-        let status =
-            async |id, token: &str, method, path| send_request(pair.admin_address(id), token, method, path, json!({})).await.0;
+        let status = async |id, token: &str, method, path| {
+            send_request(pair.admin_address(id), token, method, path, json!({})).await.0
+        };
         let sign_in = async |id| {
             let attempt = async || {
                 let credentials = json!({ "name": "grace", "password": PASSWORD });
@@ -202,7 +203,8 @@ fn one_of_two_machines_starts_alone_with_its_users_accounts_and_phone_page() {
         assert_eq!(status, 200, "{signed_in}");
         let token = signed_in["token"].as_str().unwrap();
         let calls = async |number: &str| {
-            let is_ready = async || send_request(page, token, "GET", "/api/v1/phone", Value::Null).await.1["status"] == "ready";
+            let is_ready =
+                async || send_request(page, token, "GET", "/api/v1/phone", Value::Null).await.1["status"] == "ready";
             until_async("the phone is ready", is_ready).await;
             let command = json!({ "do": "call", "number": number });
             let (status, reply) = send_request(page, token, "POST", "/api/v1/phone/command", command).await;

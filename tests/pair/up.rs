@@ -414,7 +414,8 @@ fn a_killed_process_is_started_again() {
     }
     // Sign-ins need all parts.
     let is_open = |standing: Value| standing["Ok"]["is_open"] == true && standing["Ok"]["signed_in"] == 8;
-    WAIT_FOR_PARTS.block_until("the users are back", || up.request("users", "{\"op\":\"status\"}").is_some_and(is_open));
+    WAIT_FOR_PARTS
+        .block_until("the users are back", || up.request("users", "{\"op\":\"status\"}").is_some_and(is_open));
     let wrong = up.request("users", "{\"op\":\"wrong_views\",\"within_ms\":30000}").expect("an answer");
     assert_eq!(wrong["Ok"], json!([]));
     assert!(up.parts().iter().all(|pid| !runs(pid)), "they are new ones");

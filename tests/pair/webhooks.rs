@@ -51,7 +51,8 @@ async fn pair_with(folder: &TempDir, receivers: &[(&str, &str, &str)]) -> Pair {
 /// Waits until the body of a response contains these words, and returns it.
 async fn until_answer(pair: &Pair, id: u32, request: &str, words: &str) -> Value {
     let (method, path) = request.split_once(' ').unwrap();
-    let body = async || send_request(pair.admin_address(id), "", method, &format!("/api/v1/{path}"), Value::Null).await.1;
+    let body =
+        async || send_request(pair.admin_address(id), "", method, &format!("/api/v1/{path}"), Value::Null).await.1;
     let probe = async || accept_if(body().await, |body| body.to_string().contains(words));
     WAIT.every_ms(200).at_most_s(90).until_async(words, probe).await
 }

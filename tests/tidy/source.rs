@@ -148,7 +148,8 @@ fn blanked(text: &str) -> String {
     let bytes: Vec<char> = text.chars().collect();
     let mut out = String::with_capacity(text.len());
     let mut at = 0;
-    let starts = |at: usize, description: &str| description.chars().enumerate().all(|(n, c)| bytes.get(at + n) == Some(&c));
+    let starts =
+        |at: usize, description: &str| description.chars().enumerate().all(|(n, c)| bytes.get(at + n) == Some(&c));
     let blank = |out: &mut String, c: char| out.push(if c == '\n' { '\n' } else { ' ' });
     while at < bytes.len() {
         let c = bytes[at];

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Breach, Checked, alone, watched};
 use crate::fault::Kind;
-use crate::history::{Entry, FaultSeen, History, PAGE_CALL, StoreOp, StoreResult, WatchedSeen, EntryKind};
+use crate::history::{Entry, EntryKind, FaultSeen, History, PAGE_CALL, StoreOp, StoreResult, WatchedSeen};
 
 /// One process of one node: node, and number of its start.
 type Actor = (u32, u32);
@@ -202,8 +202,9 @@ pub fn check(history: &History) -> Checked {
 fn check_writers(history: &History) -> Checked {
     let mut keys: BTreeMap<&str, BTreeMap<u64, (u64, u64)>> = BTreeMap::new();
     for entry in &history.entries {
-        if let EntryKind::Store { key, op: StoreOp::Write { writer, .. }, result: StoreResult::Version(version), .. } =
-            &entry.kind
+        if let EntryKind::Store {
+            key, op: StoreOp::Write { writer, .. }, result: StoreResult::Version(version), ..
+        } = &entry.kind
         {
             keys.entry(key).or_default().insert(*version, (*writer, entry.at_us));
         }
@@ -225,7 +226,7 @@ mod tests {
     use super::check;
     use crate::check::golden::{Golden, broken, holds};
     use crate::fault::Kind;
-    use crate::history::{StoreOp, StoreResult, WatchedSeen, EntryKind};
+    use crate::history::{EntryKind, StoreOp, StoreResult, WatchedSeen};
 
     #[test]
     fn a_takeover_and_a_return_as_a_new_incarnation_are_good() {

@@ -1,7 +1,7 @@
 //! I4: within 5 s after the last fault, clients, PBX and operator's view show the same calls.
 
 use super::{Breach, Checked, stalled_us};
-use crate::history::{History, Phase, EntryKind};
+use crate::history::{EntryKind, History, Phase};
 
 const WITHIN_US: u64 = 5_000_000;
 

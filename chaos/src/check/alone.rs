@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use super::{Breach, Checked, stalled_us};
-use crate::history::{AloneSeen, Done, Entry, History, Message, Phase, ServingMode, EntryKind};
+use crate::history::{AloneSeen, Done, Entry, EntryKind, History, Message, Phase, ServingMode};
 
 /// The invariants that judge the history as it is. The others judge [`with_lost_dialogs_excused`].
 pub const INVARIANTS: [&str; 5] = ["I22", "I23", "I24", "I25", "I26"];
@@ -244,7 +244,8 @@ pub fn is_last_resort(history: &History) -> Checked {
             _ => continue,
         };
         let settled = period.from_us + BALANCER_US..period.to_us;
-        for (at_us, request) in history.pbx_requests().filter(|(at_us, request)| settled.contains(at_us) && request.number.is_some())
+        for (at_us, request) in
+            history.pbx_requests().filter(|(at_us, request)| settled.contains(at_us) && request.number.is_some())
         {
             observed += 1;
             if request.node == unused {

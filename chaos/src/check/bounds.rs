@@ -3,7 +3,7 @@
 
 use super::{Breach, Checked};
 use crate::fault::Kind;
-use crate::history::{History, EntryKind};
+use crate::history::{EntryKind, History};
 
 pub fn check(history: &History) -> Checked {
     let bounds = &history.run.bounds;
@@ -11,7 +11,9 @@ pub fn check(history: &History) -> Checked {
     for entry in &history.entries {
         if let EntryKind::Endless { ms, bytes } = &entry.kind {
             observed += 1;
-            for (description, is, max) in [("ms", *ms, bounds.endless_ms_max), ("bytes", *bytes, bounds.endless_bytes_max)] {
+            for (description, is, max) in
+                [("ms", *ms, bounds.endless_ms_max), ("bytes", *bytes, bounds.endless_bytes_max)]
+            {
                 if is > max {
                     breaches.push(Breach::at(
                         entry.at_us,
@@ -83,7 +85,8 @@ mod tests {
 
     #[test]
     fn a_slow_reader_that_misses_answers_is_seen() {
-        let read = |answers| Golden::default().sample(1, 1 << 20, 90).add(EntryKind::SlowReader { requests: 9, answers });
+        let read =
+            |answers| Golden::default().sample(1, 1 << 20, 90).add(EntryKind::SlowReader { requests: 9, answers });
         holds(check, &read(9));
         broken(check, &read(4), "4 of 9 answers");
     }

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Breach, Checked};
-use crate::history::{Done, History, EntryKind};
+use crate::history::{Done, EntryKind, History};
 
 /// The node has no quorum, or the session's owner is away: nothing was done. Any other 500
 /// leaves the outcome unknown.

@@ -1,7 +1,7 @@
 //! I10: a damaged store causes no wrong response. Its node moves the store aside, reports that, and serves again.
 
 use super::{Breach, Checked, calls, dialog, sessions};
-use crate::history::{By, History, EntryKind};
+use crate::history::{By, EntryKind, History};
 
 pub fn check(history: &History) -> Checked {
     let damages: Vec<_> = history.faults().into_iter().filter(|fault| fault.kind.damages_store()).collect();
@@ -11,9 +11,9 @@ pub fn check(history: &History) -> Checked {
         [(sessions::check as fn(&History) -> Checked, "I1"), (calls::check, "I2"), (dialog::check, "I6")]
     {
         let wrong = check(history).1.into_iter().filter(|breach| breach.at_us >= first_us);
-        breaches.extend(
-            wrong.map(|breach| Breach::at(breach.at_us, format!("after the damage ({description}): {}", breach.description))),
-        );
+        breaches.extend(wrong.map(|breach| {
+            Breach::at(breach.at_us, format!("after the damage ({description}): {}", breach.description))
+        }));
     }
     for fault in &damages {
         for node in &fault.nodes {

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use super::{Breach, Checked};
-use crate::history::{History, EntryKind};
+use crate::history::{EntryKind, History};
 
 /// Client rules that are not checked here: a takeover explains the violation, or another invariant covers it.
 const ELSEWHERE: [&str; 10] = [
@@ -36,8 +36,9 @@ pub fn check(history: &History) -> Checked {
     for entry in &history.entries {
         let EntryKind::Message(message) = &entry.kind else { continue };
         observed += 1;
-        let mut breach =
-            |description: String| breaches.push(Breach::at(entry.at_us, format!("dialog {}: {description}", message.call_id)));
+        let mut breach = |description: String| {
+            breaches.push(Breach::at(entry.at_us, format!("dialog {}: {description}", message.call_id)))
+        };
         let dialog = dialogs.entry(&message.call_id).or_default();
         // From is the sender of the request: the gateway in its requests and in the client's
         // responses, otherwise the client.

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Breach, Checked};
-use crate::history::{Done, History, Operation, EntryKind};
+use crate::history::{Done, EntryKind, History, Operation};
 
 pub fn check(history: &History) -> Checked {
     let (mut observed, mut breaches) = (0, Vec::new());

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Breach, Checked};
-use crate::history::{PbxRequest, FaultSeen, History, EntryKind};
+use crate::history::{EntryKind, FaultSeen, History, PbxRequest};
 
 /// A fault excuses missing events until this long after its end, if later events cover them.
 const EXCUSED_US: u64 = 5_000_000;
@@ -53,7 +53,8 @@ pub fn check(history: &History) -> Checked {
                 });
                 left.insert((user, ""));
             }
-            EntryKind::PbxEvent { user, call, .. } | EntryKind::Event { user, call, .. } if left.contains(&(user, call)) => {}
+            EntryKind::PbxEvent { user, call, .. } | EntryKind::Event { user, call, .. }
+                if left.contains(&(user, call)) => {}
             EntryKind::PbxEvent { user, event, call, .. } if watched.contains(user.as_str()) => {
                 calls.entry((user, call)).or_default().sent.push((entry.at_us, event));
             }

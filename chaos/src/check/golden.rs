@@ -3,8 +3,8 @@
 use super::Checked;
 use crate::fault::Kind;
 use crate::history::{
-    PbxRequest, By, Difference, Done, Entry, FaultChange, History, Message, OPERATOR, Operation, Phase, Run, StoreOp,
-    StoreResult, EntryKind,
+    By, Difference, Done, Entry, EntryKind, FaultChange, History, Message, OPERATOR, Operation, PbxRequest, Phase, Run,
+    StoreOp, StoreResult,
 };
 
 #[derive(Clone, Default)]
@@ -25,7 +25,10 @@ pub fn holds(check: fn(&History) -> Checked, golden: &Golden) {
 /// Asserts that a check finds a breach with this text.
 pub fn broken(check: fn(&History) -> Checked, golden: &Golden, expected: &str) {
     let (_, breaches) = check(&golden.history());
-    assert!(breaches.iter().any(|breach| breach.description.contains(expected)), "{expected:?} is not among {breaches:?}");
+    assert!(
+        breaches.iter().any(|breach| breach.description.contains(expected)),
+        "{expected:?} is not among {breaches:?}"
+    );
 }
 
 impl Golden {
@@ -70,12 +73,8 @@ impl Golden {
     pub fn fault(mut self, name: Kind, nodes: &[u32]) -> Self {
         self.faults += 1;
         let (fault, nodes) = (self.faults, nodes.to_vec());
-        self.add(EntryKind::Fault { fault, name, nodes: nodes.clone(), change: FaultChange::Began }).add(EntryKind::Fault {
-            fault,
-            name,
-            nodes,
-            change: FaultChange::Bit("seen".to_owned()),
-        })
+        self.add(EntryKind::Fault { fault, name, nodes: nodes.clone(), change: FaultChange::Began })
+            .add(EntryKind::Fault { fault, name, nodes, change: FaultChange::Bit("seen".to_owned()) })
     }
 
     pub fn kill(self, node: u32) -> Self {
@@ -155,7 +154,15 @@ impl Golden {
     pub fn pbx_asked_in(self, (node, incarnation): (u32, u32), user: &str, session: Option<&str>) -> Self {
         let (user, session) = (Some(user.to_owned()), session.map(str::to_owned));
         let service = "HoldCall".to_owned();
-        self.add(EntryKind::PbxRequest(PbxRequest { node, incarnation, user, session, service, number: None, was_done: true }))
+        self.add(EntryKind::PbxRequest(PbxRequest {
+            node,
+            incarnation,
+            user,
+            session,
+            service,
+            number: None,
+            was_done: true,
+        }))
     }
 
     pub fn looked(self, actor: (u32, u32), user: &str) -> Self {
@@ -172,11 +179,24 @@ impl Golden {
 
     fn pbx_received(self, service: &str, (node, incarnation): (u32, u32), user: &str) -> Self {
         let (user, service) = (Some(user.to_owned()), service.to_owned());
-        self.add(EntryKind::PbxRequest(PbxRequest { node, incarnation, user, session: None, service, number: None, was_done: true }))
+        self.add(EntryKind::PbxRequest(PbxRequest {
+            node,
+            incarnation,
+            user,
+            session: None,
+            service,
+            number: None,
+            was_done: true,
+        }))
     }
 
     pub fn pbx_event(self, user: &str, event: &str, call: &str) -> Self {
-        self.add(EntryKind::PbxEvent { user: user.to_owned(), event: event.to_owned(), call: call.to_owned(), on: None })
+        self.add(EntryKind::PbxEvent {
+            user: user.to_owned(),
+            event: event.to_owned(),
+            call: call.to_owned(),
+            on: None,
+        })
     }
 
     /// The PBX has switched "do not disturb" on or off.

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Breach, Checked, stalled_us};
 use crate::fault::Kind;
-use crate::history::{Done, FaultSeen, History, EntryKind};
+use crate::history::{Done, EntryKind, FaultSeen, History};
 
 /// A fault counts only if every other one ended this long before it. The other node's link is steady by then.
 const CALM_US: u64 = 3_000_000;
@@ -79,8 +79,9 @@ impl During<'_> {
     /// A user who signs in after `from_us` gets a monitor at the PBX at once.
     fn sign_ins_work(&self, from_us: u64, (observed, breaches): &mut Checked) {
         let mut invited = BTreeMap::new();
-        let mut breach =
-            |at_us, description: String| breaches.push(Breach::at(at_us, format!("{}: {description}", self.fault.kind.text())));
+        let mut breach = |at_us, description: String| {
+            breaches.push(Breach::at(at_us, format!("{}: {description}", self.fault.kind.text())))
+        };
         for entry in self.history.entries.iter().take_while(|entry| entry.at_us < self.until_us) {
             match &entry.kind {
                 EntryKind::Operation(operation) if operation.start_us >= from_us => {
@@ -101,7 +102,9 @@ impl During<'_> {
                         .history
                         .pbx_requests()
                         .filter(|(at_us, _)| (since_us..entry.at_us + SKEW_US).contains(&(at_us + 1_000)));
-                    if !requests.any(|(_, request)| request.service == "MonitorStart" && request.user.as_ref() == Some(user)) {
+                    if !requests
+                        .any(|(_, request)| request.service == "MonitorStart" && request.user.as_ref() == Some(user))
+                    {
                         breach(entry.at_us, format!("user {user} was signed in at a node without a link"));
                     }
                 }
@@ -116,7 +119,9 @@ impl During<'_> {
         let moves_max = if self.fault.kind == Kind::LinkFlaps { 1 } else { MOVES_MAX };
         for entry in self.history.entries.iter().take_while(|entry| entry.at_us < self.until_us) {
             match &entry.kind {
-                EntryKind::SignedIn { user, .. } | EntryKind::SignedOut { user } => _ = sessions.remove(&(user.as_str(), None)),
+                EntryKind::SignedIn { user, .. } | EntryKind::SignedOut { user } => {
+                    _ = sessions.remove(&(user.as_str(), None))
+                }
                 EntryKind::PbxRequest(request) if request.service != "MonitorStart" => {
                     let Some(user) = request.user.as_deref() else { continue };
                     let (node, moves) = sessions.entry((user, request.session.as_deref())).or_insert((request.node, 0));
@@ -156,7 +161,7 @@ mod tests {
     use super::check;
     use crate::check::golden::{Golden, broken, holds};
     use crate::fault::Kind;
-    use crate::history::{Done, Operation, EntryKind};
+    use crate::history::{Done, EntryKind, Operation};
 
     fn at_node_1(kind: Kind) -> Golden {
         Golden::default().signed_in("10001", "a", "t").looked((1, 1), "10001").fault(kind, &[1])
@@ -183,8 +188,9 @@ mod tests {
     fn a_sign_in_gets_its_monitor() {
         let (user, op, result) = ("10002".to_owned(), "INVITE".to_owned(), Done::Ok);
         let invite = Operation { user, op, number: None, call: None, cseq: 1, start_us: 6_000_000, result };
-        let invited =
-            || Golden::default().fault(Kind::LinkRefused, &[1]).wait_ms(6_000).add(EntryKind::Operation(invite.clone()));
+        let invited = || {
+            Golden::default().fault(Kind::LinkRefused, &[1]).wait_ms(6_000).add(EntryKind::Operation(invite.clone()))
+        };
         holds(check, &invited().monitored((2, 1), "10002").signed_in("10002", "b", "t").healed(1));
         broken(check, &invited().signed_in("10002", "b", "t").healed(1), "at a node without a link");
     }

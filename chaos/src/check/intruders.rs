@@ -1,7 +1,7 @@
 //! I12: a client without permission gets nothing: no effect, no session, no byte.
 
 use super::{Breach, Checked};
-use crate::history::{History, EntryKind};
+use crate::history::{EntryKind, History};
 
 /// With fewer attempts a run proves nothing.
 pub const ATTEMPTS_MIN: usize = 200;

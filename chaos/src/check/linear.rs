@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 
 use super::{Breach, Checked};
-use crate::history::{History, StoreOp, StoreResult, EntryKind};
+use crate::history::{EntryKind, History, StoreOp, StoreResult};
 
 struct Call {
     start_us: u64,
@@ -37,7 +37,8 @@ pub fn check(history: &History) -> Checked {
     }
     let mut breaches = Vec::new();
     for (key, calls) in &keys {
-        let mut breach = |call: &Call, description: String| breaches.push(Breach::at(call.end_us, format!("{key}: {description}")));
+        let mut breach =
+            |call: &Call, description: String| breaches.push(Breach::at(call.end_us, format!("{key}: {description}")));
         check_contents(calls, &mut breach);
         check_time(calls, &mut breach);
     }

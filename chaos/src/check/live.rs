@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::{Breach, Checked};
-use crate::history::{Done, History, Phase, EntryKind};
+use crate::history::{Done, EntryKind, History, Phase};
 
 const WITHIN_US: u64 = 10_000_000;
 

@@ -36,7 +36,7 @@ pub(crate) use recovery::{EXAMPLE_BALANCER, PAIR_ADDRESS};
 pub use recovery::{Recovery, recoveries};
 use serde::{Deserialize, Serialize};
 
-use crate::history::{History, EntryKind};
+use crate::history::{EntryKind, History};
 
 /// The result of checking one invariant.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

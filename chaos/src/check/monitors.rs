@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::{Breach, Checked};
-use crate::history::{History, EntryKind};
+use crate::history::{EntryKind, History};
 
 /// A node needs this long to receive the PBX's last messages, or to read the records that it has taken over.
 const REPORTED_WITHIN_US: u64 = 500_000;
@@ -42,7 +42,8 @@ mod tests {
     fn reports(counts: &[usize]) -> Golden {
         let mut golden = Golden::default();
         for &reported in counts {
-            golden = golden.add(EntryKind::Unmonitored { node: 1, users: vec!["10001".to_owned()], reported }).wait_ms(300);
+            golden =
+                golden.add(EntryKind::Unmonitored { node: 1, users: vec!["10001".to_owned()], reported }).wait_ms(300);
         }
         golden
     }

@@ -3,7 +3,7 @@
 
 use super::{Breach, Checked, stalled_us};
 use crate::fault::Kind;
-use crate::history::{By, FaultSeen, History, OPERATOR, EntryKind};
+use crate::history::{By, EntryKind, FaultSeen, History, OPERATOR};
 
 const WITHIN_US: u64 = 5_000_000;
 /// Interval of the observations.
@@ -60,7 +60,8 @@ pub fn check(history: &History) -> Checked {
                 Some(at) if at <= since_us + WITHIN_US + stalled_us(history, since_us, at) => {}
                 Some(at) => {
                     let late_ms = (at - since_us) / 1000;
-                    breaches.push(Breach::at(at, format!("{name} of node {node} {description} only after {late_ms} ms")));
+                    breaches
+                        .push(Breach::at(at, format!("{name} of node {node} {description} only after {late_ms} ms")));
                 }
                 None if end_us > since_us + WITHIN_US + stalled_us(history, since_us, end_us) => {
                     breaches.push(Breach::at(since_us, format!("{name} of node {node} never {description}")));

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::alone::SERVES_WITHIN_US;
 use super::{Breach, Checked, stalled_us};
-use crate::history::{History, PAGE_CALL, PageSeen, EntryKind};
+use crate::history::{EntryKind, History, PAGE_CALL, PageSeen};
 
 /// With fewer observations a run proves nothing.
 pub const OBSERVED_MIN: usize = 50;

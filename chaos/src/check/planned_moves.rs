@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Breach, Checked};
 use crate::fault::Kind;
-use crate::history::{History, EntryKind};
+use crate::history::{EntryKind, History};
 
 pub(super) const SHOWN_WITHIN_US: u64 = 500_000;
 

@@ -3,7 +3,7 @@
 
 use super::{Breach, Checked, stalled_us};
 use crate::fault::Kind;
-use crate::history::{History, PresenceSeen, EntryKind};
+use crate::history::{EntryKind, History, PresenceSeen};
 
 /// With fewer changes a run proves nothing.
 pub const CHANGES_MIN: usize = 100;
@@ -44,7 +44,8 @@ pub fn check(history: &History) -> Checked {
                         breaches.push(Breach::at(at_us, format!("{sent} {description} were sent for {allowed}")));
                     }
                 }
-                let complaint = |description: &String| Breach::at(at_us, format!("the Lync pool found a fault: {description}"));
+                let complaint =
+                    |description: &String| Breach::at(at_us, format!("the Lync pool found a fault: {description}"));
                 breaches.extend(complaints.iter().map(complaint));
             }
         }
@@ -57,7 +58,7 @@ mod tests {
     use super::check;
     use crate::check::golden::{Golden, broken, holds};
     use crate::fault::Kind;
-    use crate::history::{History, PresenceSeen, EntryKind};
+    use crate::history::{EntryKind, History, PresenceSeen};
 
     fn agreed(golden: Golden, start_us: u64) -> Golden {
         golden.add(EntryKind::Presence(PresenceSeen::Agreed { user: "7".to_owned(), start_us }))

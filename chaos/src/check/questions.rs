@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use super::{Breach, Checked};
-use crate::history::{History, EntryKind};
+use crate::history::{EntryKind, History};
 
 /// The PBX of a live run has a clock of its own, with a resolution of 1 ms.
 const CLOCKS_US: u64 = 10_000;
@@ -33,7 +33,8 @@ pub fn check(history: &History) -> Checked {
         let Some(changes) = changes.get(user) else { continue };
         observed += 1;
         if !was_so(changes, on, asked_us.saturating_sub(CLOCKS_US), entry.at_us + CLOCKS_US) {
-            let description = format!("GetDoNotDisturb of user {user} was answered {on}, which was not true at that time");
+            let description =
+                format!("GetDoNotDisturb of user {user} was answered {on}, which was not true at that time");
             breaches.push(Breach::at(entry.at_us, description));
         }
     }
@@ -58,8 +59,7 @@ mod tests {
     #[test]
     fn an_answer_that_was_true_meanwhile_is_good() {
         holds(check, &signed_in().query_out("a", 3, 1).query_answer("a", 3, true));
-        let changed =
-            || signed_in().query_out("a", 3, 1).wait_ms(100).sets_do_not_disturb("10001", false).wait_ms(100);
+        let changed = || signed_in().query_out("a", 3, 1).wait_ms(100).sets_do_not_disturb("10001", false).wait_ms(100);
         holds(check, &changed().query_answer("a", 3, true));
         holds(check, &changed().query_answer("a", 3, false));
     }

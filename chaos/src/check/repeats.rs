@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Breach, Checked, questions};
-use crate::history::{History, EntryKind};
+use crate::history::{EntryKind, History};
 
 #[derive(Default)]
 struct Request {
@@ -53,7 +53,8 @@ pub fn check(history: &History) -> Checked {
         if let Some((at_us, ..)) = request.answers.last().filter(|(_, status, _)| *status == OUT_OF_ORDER)
             && answers.is_empty()
         {
-            let description = format!("{method} {cseq} of dialog {call_id} was received before, and its answer is forgotten");
+            let description =
+                format!("{method} {cseq} of dialog {call_id} was received before, and its answer is forgotten");
             breaches.push(Breach::at(*at_us, description));
         }
         if *method == "BYE"

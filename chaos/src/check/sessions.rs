@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::{Breach, Checked};
-use crate::history::{Done, History, EntryKind};
+use crate::history::{Done, EntryKind, History};
 
 /// Violations that a client reports if its dialog is unknown, is ended by the gateway, or
 /// continues with another tag.

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use super::{Breach, Checked};
-use crate::history::{Done, FaultSeen, History, EntryKind};
+use crate::history::{Done, EntryKind, FaultSeen, History};
 
 /// A shorter fault may end before the first command does.
 const COMMAND_WITHIN_US: u64 = 8_000_000;
@@ -69,7 +69,7 @@ mod tests {
     use super::check;
     use crate::check::golden::{Golden, broken, holds};
     use crate::fault::Kind;
-    use crate::history::{Done, ProcessChange, EntryKind};
+    use crate::history::{Done, EntryKind, ProcessChange};
 
     fn slow() -> Golden {
         Golden::default().pbx_asked((1, 1), "10001").fault(Kind::DisksSlow, &[1, 2, 3]).wait_ms(9_000)

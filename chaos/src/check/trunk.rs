@@ -1,7 +1,7 @@
 //! I17 to I20: calls between Lync and the phone system, while the nodes that handle them fail.
 
 use super::{Breach, Checked, stalled_us};
-use crate::history::{History, TrunkSeen, EntryKind};
+use crate::history::{EntryKind, History, TrunkSeen};
 
 /// With fewer holds, transfers and hang-ups a run proves nothing.
 pub const USES_MIN: usize = 50;

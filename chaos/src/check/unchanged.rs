@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use super::{Breach, Checked};
-use crate::history::{History, EntryKind};
+use crate::history::{EntryKind, History};
 
 const HELD_AND_RETRIEVED: [&str; 2] = ["HeldEvent", "RetrievedEvent"];
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use super::{Breach, Checked, stalled_us};
 use crate::fault::Kind;
-use crate::history::{Done, FaultSeen, History, Phase, HealthSeen, EntryKind};
+use crate::history::{Done, EntryKind, FaultSeen, HealthSeen, History, Phase};
 
 const SHOWS_WITHIN_US: u64 = 20_000_000;
 /// A shorter loss proves nothing: the machine may be back before a takeover on a busy host has ended.

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Breach, Checked};
-use crate::history::{History, WatchedSeen, EntryKind};
+use crate::history::{EntryKind, History, WatchedSeen};
 
 /// With fewer calls, or fewer that Teams has shown, a run proves nothing.
 const CALLS_MIN: usize = 1_000;
@@ -49,8 +49,9 @@ pub fn check(history: &History) -> Checked {
     }
     let mut used_ids = BTreeSet::new();
     for ((user, number), call) in &calls {
-        let mut breach =
-            |description: &str| breaches.push(Breach::at(call.first_us, format!("call {number:?} of user {user} {description}")));
+        let mut breach = |description: &str| {
+            breaches.push(Breach::at(call.first_us, format!("call {number:?} of user {user} {description}")))
+        };
         if !call.was_made {
             breach("was reported and never made");
             continue;

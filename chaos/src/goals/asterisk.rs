@@ -74,7 +74,11 @@ pub fn measure(builds: &[Build], users: usize, table: &mut Table) -> Result<()> 
 fn add_office(offices: &[Office], users: usize, table: &mut Table) {
     let Office { customers, forwardings, diallers, .. } = offices[0];
     let mut add = |description: &str, at_most, of: fn(&Office) -> f64| {
-        table.add(&format!("{users} phones at two Asterisks, {description}"), Goal::AtMost(at_most), offices.iter().map(of));
+        table.add(
+            &format!("{users} phones at two Asterisks, {description}"),
+            Goal::AtMost(at_most),
+            offices.iter().map(of),
+        );
     };
     let description = format!("the primary is back: waiting and parked customers never seen, of {customers}");
     add(&description, 0.0, |office| f64::from(office.customers - office.customers_seen));

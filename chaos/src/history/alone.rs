@@ -8,8 +8,11 @@ use serde::{Deserialize, Serialize};
 #[serde(tag = "seen", rename_all = "snake_case")]
 pub enum AloneSeen {
     /// A data node has changed how it serves.
-    Node { node: u32, #[serde(rename = "standing")]
-                      mode: ServingMode },
+    Node {
+        node: u32,
+        #[serde(rename = "standing")]
+        mode: ServingMode,
+    },
     /// A node that is alone was asked to change a replicated record.
     Edit { node: u32, key: String, was_accepted: bool },
     /// A node that is alone has received the ordinary health check.

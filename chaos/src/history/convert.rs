@@ -4,7 +4,7 @@
 use lyncpin_node::client::{self, OperationResult};
 use lyncpin_proto::csta::{EventBody, MonitorObject, Service};
 
-use super::{PbxRequest, Done, Entry, Operation, EntryKind};
+use super::{Done, Entry, EntryKind, Operation, PbxRequest};
 
 /// Services that send a call to a number.
 const DIALS: [&str; 4] = ["MakeCall", "ConsultationCall", "SingleStepTransferCall", "DeflectCall"];

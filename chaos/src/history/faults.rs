@@ -1,6 +1,6 @@
 //! The faults of a run, assembled from the entries of its history.
 
-use super::{FaultChange, History, EntryKind};
+use super::{EntryKind, FaultChange, History};
 use crate::fault::Kind;
 
 impl History {

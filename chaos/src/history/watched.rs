@@ -20,6 +20,8 @@ pub enum WatchedSeen {
     /// Teams: after this call and before the next one, the person was not "In a call". `was_shown`: during it, they were.
     Cleared { user: String, number: String, was_shown: bool },
     /// Receiver or Teams: a wrong request, or a status that was left behind.
-    Complaint { #[serde(rename = "what")]
-                description: String },
+    Complaint {
+        #[serde(rename = "what")]
+        description: String,
+    },
 }

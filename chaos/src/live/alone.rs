@@ -20,7 +20,7 @@ use super::site::Site;
 use super::switch::Match;
 use super::{LiveError, upgrade};
 use crate::fault::Kind;
-use crate::history::{AloneSeen, CALLED_AFTER, SEEN_WITHIN, ServingMode, EntryKind, is_last_resort};
+use crate::history::{AloneSeen, CALLED_AFTER, EntryKind, SEEN_WITHIN, ServingMode, is_last_resort};
 
 const LOOK: Duration = Duration::from_millis(100);
 const PACE_MS: u64 = 100;

@@ -13,9 +13,9 @@ use super::LiveError;
 use super::branch_office::Exchange;
 use super::network::ASTERISK;
 use super::recorder::Recorder;
-use crate::history::{TrunkSeen, EntryKind};
+use crate::history::{EntryKind, TrunkSeen};
 use crate::trunk::TrunkLab;
-use crate::trunk::patience::{GIVES_UP, wait_until, does};
+use crate::trunk::patience::{GIVES_UP, does, wait_until};
 
 const PHONES: Range<usize> = 5_000..5_002;
 const PAUSE_MS: u64 = 500;

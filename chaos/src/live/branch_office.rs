@@ -22,7 +22,7 @@ use self::lab::Lab;
 use super::LiveError;
 use super::config::{BRANCH_CALLS, BRANCH_PHONES};
 use super::recorder::{Recorder, device_of};
-use crate::history::{PbxRequest, Difference, EntryKind};
+use crate::history::{Difference, EntryKind, PbxRequest};
 use crate::random::Rng;
 
 #[path = "../../../tests/support/asterisk_lab.rs"]
@@ -208,7 +208,8 @@ impl BranchOffice {
 
     /// Compares clients, phones and Asterisk. Returns users whose view differs, and missing calls.
     pub fn differences(&self) -> Vec<Difference> {
-        let (Ok(phones), Ok(channels)) = (self.exchange.lab.request("states"), self.exchange.lab.request("channels")) else {
+        let (Ok(phones), Ok(channels)) = (self.exchange.lab.request("states"), self.exchange.lab.request("channels"))
+        else {
             let user = "all of the branch".to_owned();
             return vec![Difference {
                 user,

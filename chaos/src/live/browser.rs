@@ -16,7 +16,7 @@ use super::network::PAIR;
 use super::page::{IN_BROWSER, PASSWORD, PORT};
 use super::page_user::ServedTimes;
 use super::recorder::Recorder;
-use crate::history::{Done, Operation, PAGE_CALL, PageSeen, EntryKind};
+use crate::history::{Done, EntryKind, Operation, PAGE_CALL, PageSeen};
 
 pub const PROGRAM: &str = "chromium-headless-shell";
 /// It reads the DevTools protocol from descriptor 3, answers on 4, and exits when they close.

@@ -20,7 +20,7 @@ use super::watch::Watch;
 use super::workload::Workload;
 use super::{LiveError, alone, observer, shell, upgrade, watched};
 use crate::fault::Kind;
-use crate::history::{Bounds, DIGEST_START, OPERATOR, Phase, Run, EntryKind, digest};
+use crate::history::{Bounds, DIGEST_START, EntryKind, OPERATOR, Phase, Run, digest};
 use crate::random::Rng;
 use crate::verdict::{PRODUCT, RunResult, judge};
 
@@ -438,7 +438,8 @@ fn options_of(plan: &Plan, balancer: &str, has_world: bool) -> BTreeMap<String, 
         .iter()
         .enumerate()
         .map(|(n, step)| {
-            let description = format!("{:?} {:?} at {} ms for {} ms", step.kind, step.target, step.at_ms, step.lasts_ms);
+            let description =
+                format!("{:?} {:?} at {} ms for {} ms", step.kind, step.target, step.at_ms, step.lasts_ms);
             (format!("fault {}", n + 1), description)
         })
         .collect();

@@ -70,7 +70,8 @@ impl Doctor {
 
     fn try_all(&self, folder: &Path) -> Vec<Tried> {
         let mut tried = Vec::new();
-        let mut add = |description, is_required, remedy, result| tried.push(Tried { description, is_required, remedy, result });
+        let mut add =
+            |description, is_required, remedy, result| tried.push(Tried { description, is_required, remedy, result });
         add("kill, freeze and thaw a process", true, "a shell with kill(1) is needed", freeze());
         add(
             "the product's program",

@@ -22,7 +22,7 @@ use super::{
     LiveError, alone, config, damage, hostile, link_faults, name_servers, network, pbx_faults, presence_faults, shell,
 };
 use crate::fault::Kind;
-use crate::history::{FaultChange, EntryKind};
+use crate::history::{EntryKind, FaultChange};
 use crate::random::Rng;
 
 /// Time limit of a planned stop.

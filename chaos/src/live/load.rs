@@ -11,7 +11,7 @@ use serde::Serialize;
 
 use super::options::Live;
 use crate::check::{Recovery, recoveries};
-use crate::history::{Done, History, Phase, EntryKind};
+use crate::history::{Done, EntryKind, History, Phase};
 
 /// Measure a pair under load, then with one node killed. Prints a table, or JSON with `--json`.
 #[derive(Args, Clone, Debug)]

@@ -25,7 +25,7 @@ use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 
 use super::recorder::Recorder;
 use super::{LiveError, network};
-use crate::history::{PageSeen, EntryKind};
+use crate::history::{EntryKind, PageSeen};
 
 /// The extensions of the people who use the page.
 pub const PEOPLE: Range<usize> = 20_001..20_007;

@@ -14,7 +14,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::page::PageWay;
 use super::recorder::Recorder;
-use crate::history::{Done, Operation, PAGE_CALL, PageSeen, EntryKind};
+use crate::history::{Done, EntryKind, Operation, PAGE_CALL, PageSeen};
 
 const SILENCE: Duration = Duration::from_millis(2_500);
 const SENT_WITHIN: Duration = Duration::from_secs(9);

@@ -8,7 +8,7 @@ use std::time::Instant;
 use lyncpin_lab::pbx::{Did, Entry, Occurrence, PbxLab, Reply, Request, SessionChange};
 
 use super::recorder::Recorder;
-use crate::history::{PbxRequest, WATCHED_PREFIX, WatchedSeen, EntryKind};
+use crate::history::{EntryKind, PbxRequest, WATCHED_PREFIX, WatchedSeen};
 
 const PAGE: usize = 10_000;
 
@@ -76,7 +76,10 @@ impl PbxHistory {
         let at_us = self.recorder.at_us(self.pbx_began) + entry.ms * 1000;
         match entry.kind {
             Occurrence::Session {
-                link, peer: Some(peer), change: SessionChange::Started | SessionChange::Resumed, ..
+                link,
+                peer: Some(peer),
+                change: SessionChange::Started | SessionChange::Resumed,
+                ..
             } => {
                 self.seen.sessions += 1;
                 self.incarnations.insert(peer, incarnation(node_of(&link)));

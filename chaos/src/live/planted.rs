@@ -153,5 +153,9 @@ fn run(dir: &Path, one: &Planted, bug: Option<Mutant>, seed: u64) -> anyhow::Res
     let finding = result.findings.into_iter().find(|finding| finding.id == one.breaks);
     let finding = finding.context("no such invariant")?;
     ensure!(finding.observed > 0, "{} was not checked in {}", one.breaks, folder.display());
-    Ok(finding.breaches.into_iter().map(|breach| breach.description).find(|description| description.contains(one.expected_text)))
+    Ok(finding
+        .breaches
+        .into_iter()
+        .map(|breach| breach.description)
+        .find(|description| description.contains(one.expected_text)))
 }

@@ -17,7 +17,7 @@ use tokio::time::{sleep, timeout};
 
 use super::recorder::Recorder;
 use super::{LiveError, network};
-use crate::history::{PresenceSeen, EntryKind};
+use crate::history::{EntryKind, PresenceSeen};
 
 pub const PEOPLE: usize = 50;
 /// The first person's phone.

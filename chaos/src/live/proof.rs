@@ -60,7 +60,9 @@ impl Proof {
                 let ahead_s = observer::ahead_s(&looks, *node).filter(|ahead_s| ahead_s.abs() >= CLOCK_S)?;
                 Some(format!("the clock of node {node} is {ahead_s} s ahead"))
             }
-            Self::Pbx(count, before, description) => some(count(&site.pbx_history.seen).saturating_sub(*before), description),
+            Self::Pbx(count, before, description) => {
+                some(count(&site.pbx_history.seen).saturating_sub(*before), description)
+            }
             Self::Rises(count, before, description) => some(count(site).saturating_sub(*before), description),
             Self::Silence(services, since_us) => {
                 let (now, now_us) = (site.pbx_history.seen.services, site.recorder.now_us());

@@ -11,7 +11,7 @@ use parking_lot::Mutex;
 
 pub use crate::history::convert::device_of;
 use crate::history::convert::of_client;
-use crate::history::{self, Done, Entry, Message, Phase, EntryKind};
+use crate::history::{self, Done, Entry, EntryKind, Message, Phase};
 
 /// Normal effects of a takeover: it skips numbers, and repeats messages that may not have arrived. The checks at
 /// the end judge them. The progress line does not count them, because they would look like errors.

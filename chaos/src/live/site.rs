@@ -28,7 +28,7 @@ use super::process::{Process, Products, Version, Voter, ended_how};
 use super::recorder::Recorder;
 use super::watched::{self, WatchedLab};
 use super::{LiveError, browser, name_servers, preload, shell};
-use crate::history::{ProcessChange, EntryKind};
+use crate::history::{EntryKind, ProcessChange};
 use crate::trunk::TrunkLab;
 
 const SERVES_WITHIN_S: u64 = 40;
@@ -305,7 +305,8 @@ impl Site {
     /// Restarts processes that ended by themselves, as a service manager does.
     pub fn restart_the_ended(&mut self) -> Result<(), LiveError> {
         for (node, process) in &mut self.nodes {
-            let turned = |incarnation, change| self.recorder.add(EntryKind::Process { node: *node, incarnation, change });
+            let turned =
+                |incarnation, change| self.recorder.add(EntryKind::Process { node: *node, incarnation, change });
             if process.pid().is_some() && process.exit_status().is_some() {
                 turned(process.starts, ProcessChange::Ended);
             }

@@ -10,7 +10,7 @@ use tokio::time::sleep;
 
 use super::presence::{CHOICES, PresenceLab, device};
 use super::recorder::Recorder;
-use crate::history::{PresenceSeen, EntryKind};
+use crate::history::{EntryKind, PresenceSeen};
 use crate::random::Rng;
 
 const LOOK: Duration = Duration::from_millis(50);

@@ -7,7 +7,7 @@ use super::observer::{self, Look, Observers};
 use super::process::{is_there, uses};
 use super::site::Site;
 use crate::fault::Kind;
-use crate::history::{By, HealthSeen, EntryKind};
+use crate::history::{By, EntryKind, HealthSeen};
 
 /// Interval for reading what the processes use.
 const SAMPLE_EVERY_US: u64 = 500_000;

@@ -21,7 +21,7 @@ use super::network;
 use super::page::PageWay;
 use super::page_user::PageUser;
 use super::recorder::{Recorder, device_of};
-use crate::history::{WATCHED_PREFIX, WatchedSeen, EntryKind};
+use crate::history::{EntryKind, WATCHED_PREFIX, WatchedSeen};
 use crate::random::Rng;
 
 /// They have about 20 calls a second. The answered ones cost 28 of Graph's 50 requests a second.

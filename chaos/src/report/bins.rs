@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::history::{Done, FaultChange, History, Phase, ProcessChange, EntryKind};
+use crate::history::{Done, EntryKind, FaultChange, History, Phase, ProcessChange};
 
 /// Number of bars over the whole run.
 pub const BINS: usize = 220;
@@ -60,7 +60,9 @@ impl Lanes {
                         asks = false;
                     }
                 }
-                EntryKind::Health { node, serves } => turn(lanes.serving.entry(*node).or_default(), *serves, at_us, end_us),
+                EntryKind::Health { node, serves } => {
+                    turn(lanes.serving.entry(*node).or_default(), *serves, at_us, end_us)
+                }
                 EntryKind::Process { node, change: now, .. } => {
                     turn(lanes.alive.entry(*node).or_default(), *now == ProcessChange::Started, at_us, end_us);
                 }

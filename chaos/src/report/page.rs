@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use super::{escaped, timeline};
 use crate::check::{Breach, Finding};
-use crate::history::{Done, Entry, FaultChange, History, EntryKind};
+use crate::history::{Done, Entry, EntryKind, FaultChange, History};
 use crate::verdict::{Outcome, RunResult};
 
 /// Entries shown before and after the first breach.
@@ -89,8 +89,10 @@ fn tiles(result: &RunResult) -> String {
         (worst.map_or("–".to_owned(), |ms| format!("{ms} ms")), "longest pause of a user".to_owned()),
         (format!("{broken} of {tested}"), "tested promises broken".to_owned()),
     ];
-    let tiles: String =
-        tiles.iter().map(|(value, description)| format!("<div><b>{value}</b><span>{description}</span></div>")).collect();
+    let tiles: String = tiles
+        .iter()
+        .map(|(value, description)| format!("<div><b>{value}</b><span>{description}</span></div>"))
+        .collect();
     format!("<section class=\"tiles\">{tiles}</section>")
 }
 
@@ -265,7 +267,10 @@ fn sentence(kind: &EntryKind) -> (&'static str, String) {
         EntryKind::Broke { user, detail, .. } => ("client", format!("{user}: the gateway broke a rule: {detail}")),
         EntryKind::PbxRequest(request) => {
             let done = if request.was_done { "done" } else { "refused" };
-            ("PBX", format!("node {} (incarnation {}) sent {}: {done}", request.node, request.incarnation, request.service))
+            (
+                "PBX",
+                format!("node {} (incarnation {}) sent {}: {done}", request.node, request.incarnation, request.service),
+            )
         }
         EntryKind::PbxEvent { user, event, call, .. } => ("PBX", format!("sent to {user}: {event} of call {call}")),
         EntryKind::HealthStatus(seen) => ("operator", seen.to_string()),

@@ -28,7 +28,7 @@ use super::random::Random;
 use super::run::{CONVERGENCE_MS, World};
 use super::run_log::{RunLog, log_line};
 use super::users::{Machines, Person, device};
-use crate::history::{AloneSeen, CALLED_AFTER, SEEN_WITHIN, ServingMode, EntryKind, is_last_resort};
+use crate::history::{AloneSeen, CALLED_AFTER, EntryKind, SEEN_WITHIN, ServingMode, is_last_resort};
 
 /// The last user of a run.
 const IDLE_USER: u64 = 5;

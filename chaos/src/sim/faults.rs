@@ -16,7 +16,7 @@ use super::random;
 use super::run::{CONVERGENCE_MS, World};
 use super::run_log::log_line;
 use crate::fault::Kind;
-use crate::history::{FaultChange, EntryKind};
+use crate::history::{EntryKind, FaultChange};
 
 impl Fault {
     /// The fault's name in live runs, and the nodes it hits; `None`: it is not visible from outside.

@@ -92,8 +92,13 @@ impl Gateways {
         let incarnation = records.incarnation().0;
         let peers = Arc::new(SimulatedPeers { local: running.local.clone(), net: self.net.clone() });
         let links = Links::new(self.links.iter().map(|link| (link.name.clone(), None))).expect("two links are allowed");
-        let alone =
-            Node::new(self.session_config.clone(), self.clocks.at(machine).clock(), records, links, self.connect(machine, mode));
+        let alone = Node::new(
+            self.session_config.clone(),
+            self.clocks.at(machine).clock(),
+            records,
+            links,
+            self.connect(machine, mode),
+        );
         let node = Arc::new(alone::in_mode(mode, Node { peers: Some(peers.clone()), ..alone }));
         for (server, config) in (1..).zip(&self.links) {
             let origin = Origin { route: Route { machine, server }, incarnation };

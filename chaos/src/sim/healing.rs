@@ -86,8 +86,10 @@ impl World {
 
     async fn takes_commands(&self) -> bool {
         for number in DATA {
-            let asked =
-                self.machine(number).borrow().request(|running| async move { running.replica.catch_up().await.is_ok() });
+            let asked = self
+                .machine(number)
+                .borrow()
+                .request(|running| async move { running.replica.catch_up().await.is_ok() });
             if asked.await != Some(true) {
                 return false;
             }

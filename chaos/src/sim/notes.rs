@@ -8,7 +8,7 @@ use parking_lot::{Mutex, MutexGuard};
 use tokio::time::Instant;
 
 use crate::history::convert::of_client;
-use crate::history::{Entry, Message, Phase, EntryKind};
+use crate::history::{Entry, EntryKind, Message, Phase};
 
 /// Locked because a client may report from any thread. A run has one thread.
 pub struct Notes {

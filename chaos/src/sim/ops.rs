@@ -17,7 +17,7 @@ use super::notes::Notes;
 use super::plan::Plan;
 use super::random;
 use super::run_log::{RunLog, log_line};
-use crate::history::{StoreOp, StoreResult, EntryKind};
+use crate::history::{EntryKind, StoreOp, StoreResult};
 
 /// After this time the outcome is unknown.
 const PATIENCE_MS: u64 = 3_000;

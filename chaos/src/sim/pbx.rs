@@ -10,7 +10,7 @@ use std::time::Duration;
 use lyncpin_lab::pbx::RequestLimit;
 use lyncpin_lab::pbx::{Due, Model, ModelOptions};
 use lyncpin_proto::csta::{DeviceRef, Event, EventBody, Failure, LocalState, MonitorObject, Outcome, Service};
-use lyncpin_proto::machine::link::{LinkRequest, Received, SystemStatus, InvokeId};
+use lyncpin_proto::machine::link::{InvokeId, LinkRequest, Received, SystemStatus};
 use serde::{Deserialize, Serialize};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, sleep, sleep_until};
@@ -19,7 +19,7 @@ use super::notes::Notes;
 use super::plan::{DATA, SERVERS};
 use super::random;
 use super::run_log::{RunLog, log_line};
-use crate::history::{PbxRequest, EntryKind};
+use crate::history::{EntryKind, PbxRequest};
 
 /// The two ends of a link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -10,7 +10,7 @@ use lyncpin_cluster::timers::Timers;
 use lyncpin_node::client::Spread;
 use lyncpin_proto::csta::Features;
 use lyncpin_proto::machine::directory::{Appearance, UserIndex};
-use lyncpin_proto::machine::rules::{OUT_OF_SERVICE_AFTER_MS, SessionConfig, STATUS_GRACE_MS};
+use lyncpin_proto::machine::rules::{OUT_OF_SERVICE_AFTER_MS, STATUS_GRACE_MS, SessionConfig};
 use serde::Serialize;
 use tokio::io::DuplexStream;
 use tokio::sync::mpsc;
@@ -32,7 +32,7 @@ use super::trunk::Trunks;
 use super::users::{self, Hub, Machines, Numbers, Person};
 use super::work_done::Did;
 use crate::check::{self, Breach};
-use crate::history::{History, Phase, Run, StoreOp, EntryKind};
+use crate::history::{EntryKind, History, Phase, Run, StoreOp};
 
 /// Interval of the store checks, in profiles that test the stores.
 const LOOK_MS: u64 = 40;
@@ -146,8 +146,9 @@ impl World {
         let spread = if random::happens(300) { Spread::ByMessage } else { Spread::ByUser };
         let (hub, start_hub) = Hub::new(spread, plan.front_us, notes.clone());
         let trunks = (plan.profile == Profile::Trunk).then(|| Rc::new(Trunks::new()));
-        let gateways =
-            Rc::new(Gateways::new(&plan, session_config(plan.users), net.clone(), pbx.clone(), hub.clone()).with_trunks(trunks));
+        let gateways = Rc::new(
+            Gateways::new(&plan, session_config(plan.users), net.clone(), pbx.clone(), hub.clone()).with_trunks(trunks),
+        );
         if let Some((machine, ms)) = gateways.clocks.wrong {
             log_line!(run_log, "the clock of node {machine} is {ms} ms ahead");
         }

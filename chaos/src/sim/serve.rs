@@ -28,11 +28,15 @@ async fn answer(replica: &Replica, gateways: &Gateways, from: u64, peer_request:
         PeerRequest::Append(request) | PeerRequest::Heartbeat(request) => {
             replica.answer_append(request).await.ok().map(Answer::Append)
         }
-        PeerRequest::VoterState(voter_state) => Some(Answer::VoterState(replica.answer_voter_state(from, &voter_state))),
+        PeerRequest::VoterState(voter_state) => {
+            Some(Answer::VoterState(replica.answer_voter_state(from, &voter_state)))
+        }
         _ if replica.refuses(from) => None,
         PeerRequest::Vote(request) => replica.answer_vote(request).await.ok().map(Answer::Vote),
         PeerRequest::PreVote(request) => replica.answer_pre_vote(request).await.ok().map(Answer::Vote),
-        PeerRequest::Snapshot(vote, snapshot) => replica.answer_snapshot(vote, snapshot).await.ok().map(Answer::Snapshot),
+        PeerRequest::Snapshot(vote, snapshot) => {
+            replica.answer_snapshot(vote, snapshot).await.ok().map(Answer::Snapshot)
+        }
         PeerRequest::TransferLeader(request) => {
             raft.handle_transfer_leader(request).await.ok().map(Answer::TransferLeader)
         }

@@ -7,7 +7,7 @@ use std::ops::AddAssign;
 use serde::Serialize;
 
 use super::plan::Profile;
-use crate::history::{Done, History, StoreResult, TrunkSeen, EntryKind};
+use crate::history::{Done, EntryKind, History, StoreResult, TrunkSeen};
 
 /// Minimum for each run, on average.
 const ANSWERED_MIN: usize = 10;

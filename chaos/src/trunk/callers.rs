@@ -7,9 +7,9 @@ use lyncpin_lab::trunk::{Phase, TrunkPeer};
 use lyncpin_lab::workload::Shift;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::patience::{GIVES_UP, LOOK, TRIES_AGAIN, wait_until, does};
+use super::patience::{GIVES_UP, LOOK, TRIES_AGAIN, does, wait_until};
 use super::{Observer, TrunkLab};
-use crate::history::{TrunkSeen, EntryKind};
+use crate::history::{EntryKind, TrunkSeen};
 use crate::random::Rng;
 
 /// Calls at a time.

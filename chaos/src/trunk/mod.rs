@@ -11,7 +11,7 @@ use lyncpin_lab::trunk::{Phase, SeenCall, Sides};
 use tokio::time::{Instant, sleep};
 
 pub use self::callers::{CALLERS, TrunkCaller};
-use crate::history::{TrunkSeen, EntryKind};
+use crate::history::{EntryKind, TrunkSeen};
 
 /// The last messages of calls that have just ended arrive within this time.
 const QUIET_WITHIN: Duration = Duration::from_secs(10);

@@ -18,7 +18,7 @@ use serde::de::DeserializeOwned;
 use tokio::sync::{mpsc, watch};
 
 use super::inbound::Inbound;
-use super::link::{RequestError, Link, LinkOptions};
+use super::link::{Link, LinkOptions, RequestError};
 use super::security::Security;
 use crate::health::{PROBE_TIMEOUT, Probe};
 use crate::machine::Command;
@@ -268,7 +268,8 @@ impl Peers for Links {
     fn compare(&self, voter: u64, voter_state: VoterState) -> BoxFuture<'static, Option<VoterState>> {
         let link = self.to(voter);
         Box::pin(async move {
-            wire::decode(&link?.request(Kind::VoterState, &wire::encode(&voter_state), COMPARE_TIMEOUT).await.ok()?).ok()
+            wire::decode(&link?.request(Kind::VoterState, &wire::encode(&voter_state), COMPARE_TIMEOUT).await.ok()?)
+                .ok()
         })
     }
 
@@ -364,12 +365,16 @@ impl RaftNetworkV2<Types> for Network {
         let lost = |error: RequestError| StreamingError::Unreachable(Unreachable::new(&error));
         let sending = async {
             let chunk = Duration::from_millis(CHUNK_MS);
-            self.link.request(Kind::SnapshotBegin, &wire::encode(&(&vote, &snapshot.meta)), chunk).await.map_err(lost)?;
+            self.link
+                .request(Kind::SnapshotBegin, &wire::encode(&(&vote, &snapshot.meta)), chunk)
+                .await
+                .map_err(lost)?;
             for bytes in snapshot.snapshot.chunks() {
                 let bytes = bytes.map_err(|error| StreamingError::Network(NetworkError::new(&error)))?;
                 self.link.request(Kind::SnapshotChunk, &bytes, chunk).await.map_err(lost)?;
             }
-            let ended = self.link.request(Kind::SnapshotEnd, &[], Duration::from_millis(INSTALL_MS)).await.map_err(lost)?;
+            let ended =
+                self.link.request(Kind::SnapshotEnd, &[], Duration::from_millis(INSTALL_MS)).await.map_err(lost)?;
             wire::decode(&ended).map_err(|error| StreamingError::Network(NetworkError::new(&error)))
         };
         tokio::select! {

@@ -109,7 +109,9 @@ impl Replica {
         }
         let last_index = self.0.raft.metrics().borrow_watched().last_log_index;
         let exclusion_reason = voter_state.decides(self.0.id, &lineage, last_index);
-        if let Some(exclusion_reason) = exclusion_reason.filter(|exclusion_reason| *exclusion_reason != ExclusionReason::Diverged || is_rival) {
+        if let Some(exclusion_reason) =
+            exclusion_reason.filter(|exclusion_reason| *exclusion_reason != ExclusionReason::Diverged || is_rival)
+        {
             self.exclude(Exclusion { exclusion_reason, members: voter_state.lineage.members.clone() });
         }
     }

@@ -64,7 +64,8 @@ pub(super) async fn recover(
     let highest = votes.fold(at_least, |highest, vote| if vote > highest { vote } else { highest });
     let is_exact = at_least == at_most;
     // A voter without a membership is joining, and does not campaign.
-    let is_recovered = (!answers.is_empty() && (is_exact || answers.len() == requested)) || (nodes.is_empty() && is_exact);
+    let is_recovered =
+        (!answers.is_empty() && (is_exact || answers.len() == requested)) || (nodes.is_empty() && is_exact);
     if requested > 0 && !(is_recovered && highest.committed) {
         sleep_until(promised_until).await;
     }

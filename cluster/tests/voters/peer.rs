@@ -14,7 +14,7 @@ use lyncpin_cluster::log::memory::MemoryDisk;
 use lyncpin_cluster::log::{Log, Mode};
 use lyncpin_cluster::node::{Node, NodeOptions, StartError};
 use lyncpin_cluster::peer::{
-    Acceptor, RequestError, Inbound, Link, LinkOptions, Links, Relay, Security, Service, node_name,
+    Acceptor, Inbound, Link, LinkOptions, Links, Relay, RequestError, Security, Service, node_name,
 };
 use lyncpin_cluster::raft::{Role, Voter};
 use lyncpin_cluster::replica::{Parts, Replica};
@@ -190,7 +190,9 @@ async fn an_outdated_voter_is_rejected_with_the_remedy_whichever_side_connects()
         {
             let listening = Shared::open_as(Security::Loopback, local).await;
             let link = listening.link(Security::Loopback, remote);
-            let Err(RequestError::NotSent { why, .. }) = request(&link, b"x").await else { panic!("{shown} is accepted") };
+            let Err(RequestError::NotSent { why, .. }) = request(&link, b"x").await else {
+                panic!("{shown} is accepted")
+            };
             assert_eq!(
                 why,
                 format!("node {old} runs {shown}, which is too old for 0.9.0 on node {new}; {OUTDATED_REMEDY}")

@@ -6,7 +6,7 @@ use std::time::Instant;
 use lyncpin_proto::machine::transaction::fingerprint;
 
 use super::lock_out::LockOut;
-use super::password::{PasswordChecker, PasswordCheck};
+use super::password::{PasswordCheck, PasswordChecker};
 
 /// Wrong passwords from one address at the phone page, for all accounts together. Behind a balancer, all people have one
 /// address.

@@ -17,7 +17,7 @@ use tracing::info;
 use super::password::PasswordCheck;
 use super::read_tokens::{READ_PREFIX, ReadTokens};
 use super::token::{Authenticator, token_of};
-use crate::backend::{Backend, ApiError};
+use crate::backend::{ApiError, Backend};
 use crate::http::OPERATOR_HEADER;
 use crate::http::response::error_response;
 use crate::view::role::Role;
@@ -136,7 +136,9 @@ pub(crate) async fn identify(
         return required(backend, find, "this token is revoked or wrong").await.map_err(refusal);
     }
     match authenticator.check(from, authorization, Instant::now()).await {
-        PasswordCheck::Granted => Ok(Identity { name: operator_of(headers), role: Role::Administrator, proof: Proof::Token }),
+        PasswordCheck::Granted => {
+            Ok(Identity { name: operator_of(headers), role: Role::Administrator, proof: Proof::Token })
+        }
         PasswordCheck::Denied => Err(unauthorized("the token is missing or wrong")),
         PasswordCheck::LockedOut => {
             info!(peer = %from, "locked out of the admin API for a minute: too many wrong tokens");

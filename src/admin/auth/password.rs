@@ -38,7 +38,12 @@ impl Default for PasswordChecker {
 impl PasswordChecker {
     /// `count` is called when it is this secret's turn, and counts it as a wrong guess. False: the client is locked
     /// out. `hash`: `None` if the name is unknown.
-    pub(crate) async fn check(&self, count: impl FnOnce() -> bool, secret: String, hash: Option<String>) -> PasswordCheck {
+    pub(crate) async fn check(
+        &self,
+        count: impl FnOnce() -> bool,
+        secret: String,
+        hash: Option<String>,
+    ) -> PasswordCheck {
         let Ok(permit) = self.permits.clone().acquire_owned().await else { return PasswordCheck::Denied };
         if !count() {
             return PasswordCheck::LockedOut;

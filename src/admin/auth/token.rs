@@ -17,7 +17,7 @@ use parking_lot::Mutex;
 
 use super::identity::random_text;
 use super::lock_out::LockOut;
-use super::password::{PasswordChecker, PasswordCheck};
+use super::password::{PasswordCheck, PasswordChecker};
 
 /// Writes a random token that only the file's owner can read, unless the file exists.
 pub fn create_token_file(file: &Path) -> io::Result<()> {
@@ -106,7 +106,9 @@ impl Authenticator {
         let Some(token) = authorization.and_then(token_of) else { return PasswordCheck::Denied };
         let check = match stored {
             StoredSecret::Hash(hash) => self.check_hash(from, now, &token, &hash).await,
-            StoredSecret::Token(secret) if are_same(secret.reveal().as_bytes(), token.as_bytes()) => PasswordCheck::Granted,
+            StoredSecret::Token(secret) if are_same(secret.reveal().as_bytes(), token.as_bytes()) => {
+                PasswordCheck::Granted
+            }
             StoredSecret::Token(_) => {
                 lock_out.count(from, now);
                 PasswordCheck::Denied
@@ -127,8 +129,7 @@ impl Authenticator {
         if self.is_cached(token, hash) {
             return PasswordCheck::Granted;
         }
-        let check =
-            self.hashes.check(|| self.lock_out.count(from, now), token.to_owned(), Some(hash.to_owned())).await;
+        let check = self.hashes.check(|| self.lock_out.count(from, now), token.to_owned(), Some(hash.to_owned())).await;
         if check == PasswordCheck::Granted {
             *self.cached.lock() = Some((hash.to_owned(), Secret::new(token)));
         }
@@ -183,7 +184,10 @@ mod tests {
             let check = async |header| authenticator.check(HERE, Some(header), Instant::now()).await;
             assert_eq!(check("Bearer old").await, PasswordCheck::Granted);
             std::fs::write(&file, new).unwrap();
-            assert_eq!([check("Bearer old").await, check("Bearer new").await], [PasswordCheck::Denied, PasswordCheck::Granted]);
+            assert_eq!(
+                [check("Bearer old").await, check("Bearer new").await],
+                [PasswordCheck::Denied, PasswordCheck::Granted]
+            );
             drop(file);
             assert_eq!(check("Bearer new").await, PasswordCheck::Denied);
             assert!(authenticator.failure().is_some());
@@ -205,7 +209,11 @@ mod tests {
                 assert_eq!(check(Some(wrong)).await, PasswordCheck::Denied, "{wrong}");
             }
             assert_eq!(check(None).await, PasswordCheck::Denied);
-            assert_eq!(check(Some(&format!("Bearer {hash}"))).await, PasswordCheck::Denied, "the hash is not the token");
+            assert_eq!(
+                check(Some(&format!("Bearer {hash}"))).await,
+                PasswordCheck::Denied,
+                "the hash is not the token"
+            );
         }
         assert!(StoredSecret::of(Secret::new("$argon2id$broken")).is_err());
     }
@@ -239,7 +247,11 @@ mod tests {
         let now = Instant::now();
         for round in 0..3 {
             for _ in 1..FAILURES_MAX {
-                assert_eq!(authenticator.check(THERE, Some("Bearer wrong"), now).await, PasswordCheck::Denied, "{round}");
+                assert_eq!(
+                    authenticator.check(THERE, Some("Bearer wrong"), now).await,
+                    PasswordCheck::Denied,
+                    "{round}"
+                );
             }
             assert_eq!(authenticator.check(THERE, Some("Bearer right"), now).await, PasswordCheck::Granted);
         }

@@ -7,7 +7,9 @@ use lyncpin_proto::csta::Features;
 use lyncpin_proto::machine::dial_plan::DialPlan;
 use lyncpin_proto::machine::directory::UserIndex;
 use lyncpin_proto::machine::profile::Switches;
-use lyncpin_proto::machine::rules::{IDLE_EXPIRES_S, INFO_TIMEOUT_MS, OUT_OF_SERVICE_AFTER_MS, SessionConfig, STATUS_GRACE_MS};
+use lyncpin_proto::machine::rules::{
+    IDLE_EXPIRES_S, INFO_TIMEOUT_MS, OUT_OF_SERVICE_AFTER_MS, STATUS_GRACE_MS, SessionConfig,
+};
 
 /// The rules that a node's sessions use.
 pub fn session_config(config: &Config, users: Arc<UserIndex>, dial_plan: DialPlan, bound_port: u16) -> SessionConfig {

@@ -42,6 +42,9 @@ impl ScanQueue {
 
 impl IntoResponse for ScanFailed {
     fn into_response(self) -> Response {
-        error_response(StatusCode::INTERNAL_SERVER_ERROR, "the node could not look it up; please report the panic in its log")
+        error_response(
+            StatusCode::INTERNAL_SERVER_ERROR,
+            "the node could not look it up; please report the panic in its log",
+        )
     }
 }

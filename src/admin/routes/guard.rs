@@ -96,7 +96,10 @@ pub async fn guard(
         response
     });
     let answer = change.await.unwrap_or_else(|_| {
-        error_response(StatusCode::INTERNAL_SERVER_ERROR, "the request failed; please report the panic in the node's log")
+        error_response(
+            StatusCode::INTERNAL_SERVER_ERROR,
+            "the request failed; please report the panic in the node's log",
+        )
     });
     pass.limit_stream(answer)
 }

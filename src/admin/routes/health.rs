@@ -119,8 +119,9 @@ async fn node(State(state): Shared) -> Response {
 async fn cluster(State(state): Shared) -> Response {
     match state.backend().cluster().await {
         Some(cluster) => Json(cluster).into_response(),
-        None => {
-            error_response(StatusCode::NOT_FOUND, "this node has no peer: it is starting, or [[cluster.voter]] names none")
-        }
+        None => error_response(
+            StatusCode::NOT_FOUND,
+            "this node has no peer: it is starting, or [[cluster.voter]] names none",
+        ),
     }
 }

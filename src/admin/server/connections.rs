@@ -74,7 +74,8 @@ impl Connections {
     pub fn admit(self: &Arc<Self>, address: IpAddr) -> Admitted {
         let mut table = self.table();
         let (id, activity) = (table.next_id, Mutex::new((true, Instant::now())));
-        let connection = Arc::new(Connection { id, address, activity, state: watch::Sender::new(ConnectionState::Served) });
+        let connection =
+            Arc::new(Connection { id, address, activity, state: watch::Sender::new(ConnectionState::Served) });
         table.next_id += 1;
         table.served.insert(id, connection.clone());
         if table.served.len() > self.connections_max {
@@ -192,7 +193,8 @@ mod tests {
         let states: Vec<ConnectionState> = admitted.iter().map(|one| *one.connection.state().borrow()).collect();
         assert_eq!(
             states,
-            [&[ConnectionState::Closed][..], &[ConnectionState::Surplus; SURPLUS_MAX], &[ConnectionState::Served]].concat()
+            [&[ConnectionState::Closed][..], &[ConnectionState::Surplus; SURPLUS_MAX], &[ConnectionState::Served]]
+                .concat()
         );
         drop(admitted);
         let table = all.table();

@@ -22,7 +22,7 @@ use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
 use super::body_timeout::BodyTimeout;
-use super::connections::{Admitted, Connection, Connections, ConnectionState};
+use super::connections::{Admitted, Connection, ConnectionState, Connections};
 use super::open_pages::{OpenPage, Page};
 use super::write_timeout::WriteTimeout;
 use crate::http::response::error_response;

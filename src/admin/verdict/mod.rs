@@ -78,7 +78,8 @@ impl Redundancy {
 fn cluster_of_one(node: &NodeView) -> ClusterView {
     let name = node.name.clone();
     let message = Some(node.clone());
-    let local_node = SeenNode { id: 0, name, role: "data".to_owned(), address: String::new(), lag: Some(0), status: message };
+    let local_node =
+        SeenNode { id: 0, name, role: "data".to_owned(), address: String::new(), lag: Some(0), status: message };
     ClusterView { leader: Some(local_node.id), nodes: vec![local_node], ..ClusterView::default() }
 }
 

@@ -300,7 +300,8 @@ fn the_network_is_blamed_only_for_a_silence_without_a_reason() {
 #[test]
 fn a_page_that_only_its_own_node_reaches_is_critical() {
     let access_path = WayInView { address: Some("10.0.0.20".into()), held_for_ms: Some(9_000), ..WayInView::default() };
-    let mut cluster = with_alert(pair_with(&[2], |service| service.way_in = Some(access_path.clone())), 3, "way_in", "no");
+    let mut cluster =
+        with_alert(pair_with(&[2], |service| service.way_in = Some(access_path.clone())), 3, "way_in", "no");
     assert_eq!(problems(&cluster), ["WARNING the witness: no"], "node1 reaches it");
     assert_eq!(Site(&with_alert(cluster.clone(), 1, "way_in", "no")).health().level, Level::Bad);
     cluster.nodes[0].status = None;

@@ -110,7 +110,14 @@ mod tests {
         let node = |(id, way): (u64, WayInView)| {
             let service = Some(ServiceView { way_in: Some(way), ..ServiceView::default() });
             let message = Some(NodeView { service, ..NodeView::default() });
-            SeenNode { id, name: format!("node{id}"), role: "data".into(), address: String::new(), lag: None, status: message }
+            SeenNode {
+                id,
+                name: format!("node{id}"),
+                role: "data".into(),
+                address: String::new(),
+                lag: None,
+                status: message,
+            }
         };
         let cluster = ClusterView { nodes: (1..).zip(ways).map(node).collect(), ..ClusterView::default() };
         alerts(Site(&cluster)).into_iter().map(|alert| alert.id.to_string()).collect()

@@ -13,7 +13,7 @@ use super::channels::Channels;
 use super::job::Job;
 use super::originated::interrupts;
 use super::plan::device_of;
-use super::{AsteriskDriver, Output, InvokeId};
+use super::{AsteriskDriver, InvokeId, Output};
 
 /// Many phones resume the call by themselves within this time.
 const CHECK_AFTER_MS: u64 = 200;

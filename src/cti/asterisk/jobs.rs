@@ -13,7 +13,7 @@ use super::parking_lots::ParkingLots;
 use super::plan::{Planner, Stop, device_of};
 use super::refusal::Refusal;
 use super::setting_changes::MonitorReason;
-use super::{AsteriskDriver, Output, Received, InvokeId};
+use super::{AsteriskDriver, InvokeId, Output, Received};
 
 impl AsteriskDriver {
     pub(super) fn begin(&mut self, invoke_id: InvokeId, job: Job, now: Timestamp, outputs: &mut Vec<Output>) {
@@ -25,7 +25,8 @@ impl AsteriskDriver {
     /// Continues the services that wait for a change of one of these channels.
     pub(super) fn continue_jobs(&mut self, channels: &[ChannelId], now: Timestamp, outputs: &mut Vec<Output>) {
         let waits = |job: &Job| job.goal().is_some_and(|goal| channels.iter().any(|channel| goal.concerns(channel)));
-        let waiting: Vec<InvokeId> = self.jobs.iter().filter(|(_, job)| waits(job)).map(|(invoke_id, _)| *invoke_id).collect();
+        let waiting: Vec<InvokeId> =
+            self.jobs.iter().filter(|(_, job)| waits(job)).map(|(invoke_id, _)| *invoke_id).collect();
         waiting.into_iter().for_each(|invoke_id| self.advance(invoke_id, now, outputs));
     }
 
@@ -180,7 +181,9 @@ impl AsteriskDriver {
         let id = ChannelId::from(block.get("Uniqueid"));
         let is_missing = block.get("Response") != "Success" && self.channels.get(&id).is_none();
         // The event may come before the response to the action, and after the channel has begun and ended.
-        let Some(job) = self.jobs.get_mut(&invoke_id).filter(|job| job.awaits(&Goal::Begun(id.clone()))) else { return };
+        let Some(job) = self.jobs.get_mut(&invoke_id).filter(|job| job.awaits(&Goal::Begun(id.clone()))) else {
+            return;
+        };
         let is_made_again = job.busy_after.is_some_and(|earlier| number <= earlier);
         if !is_missing || is_made_again {
             return;
@@ -195,7 +198,8 @@ impl AsteriskDriver {
 
     pub(super) fn jobs_overdue(&mut self, now: Timestamp, outputs: &mut Vec<Output>) {
         let is_due = |job: &Job| job.until.is_some_and(|until| until <= now);
-        let due: Vec<InvokeId> = self.jobs.iter().filter(|(_, job)| is_due(job)).map(|(invoke_id, _)| *invoke_id).collect();
+        let due: Vec<InvokeId> =
+            self.jobs.iter().filter(|(_, job)| is_due(job)).map(|(invoke_id, _)| *invoke_id).collect();
         for invoke_id in due {
             let Some(job) = self.jobs.get_mut(&invoke_id) else { continue };
             if !job.open.is_empty() {
@@ -247,7 +251,8 @@ impl AsteriskDriver {
     }
 
     fn finish(&mut self, invoke_id: InvokeId, now: Timestamp, outputs: &mut Vec<Output>) {
-        let Some(Job { service, occasion, finish: Some(finish), is_abandoned: false, .. }) = self.jobs.remove(&invoke_id)
+        let Some(Job { service, occasion, finish: Some(finish), is_abandoned: false, .. }) =
+            self.jobs.remove(&invoke_id)
         else {
             return;
         };

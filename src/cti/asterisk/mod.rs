@@ -57,7 +57,7 @@ use lyncpin_proto::alert::Alert;
 use lyncpin_proto::config::{Cti, Secret, TalkEvents};
 use lyncpin_proto::csta::{FORWARDING_TYPES, Failure, Outcome, Service};
 use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::link::{LinkRequest, Received, SystemStatus, InvokeId};
+use lyncpin_proto::machine::link::{InvokeId, LinkRequest, Received, SystemStatus};
 use lyncpin_proto::machine::whole_call::CallNews;
 use tokio::sync::mpsc;
 
@@ -565,7 +565,12 @@ impl Driver for AsteriskDriver {
         now: Timestamp,
     ) -> Result<Vec<Output>, EncodeError> {
         let mut outputs = Vec::new();
-        self.begin(invoke_id, Job::new(service.clone()).on(MonitorReason::Copy(extension.to_owned())), now, &mut outputs);
+        self.begin(
+            invoke_id,
+            Job::new(service.clone()).on(MonitorReason::Copy(extension.to_owned())),
+            now,
+            &mut outputs,
+        );
         Ok(self.finish_outputs(outputs))
     }
 

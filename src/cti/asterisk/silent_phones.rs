@@ -24,7 +24,7 @@ use super::monitors::{Endpoint, SETTLE_MS};
 use super::originated::Purpose;
 use super::plan::{Planner, Stop};
 use super::watch::{UNANSWERED, query};
-use super::{AsteriskDriver, Output, InvokeId};
+use super::{AsteriskDriver, InvokeId, Output};
 
 /// Prefixes of ActionIDs. The id of the channel follows the first one, and the device the second.
 pub const RESPONSES: &str = "responses";
@@ -164,7 +164,13 @@ impl AsteriskDriver {
     }
 
     /// `None`: Asterisk has refused the query. The next round repeats it.
-    pub(super) fn registration_read(&mut self, device: &str, value: Option<&str>, now: Timestamp, out: &mut Vec<Output>) {
+    pub(super) fn registration_read(
+        &mut self,
+        device: &str,
+        value: Option<&str>,
+        now: Timestamp,
+        out: &mut Vec<Output>,
+    ) {
         let Some(registrations) = self.silent_phones.phones.get_mut(device) else { return };
         if let Some((query, value)) = registrations.query.take().zip(value) {
             registrations.answers.insert(query, value.to_owned());

@@ -9,7 +9,7 @@ use super::block::Action;
 use super::originated::Purpose;
 use super::view::{Legs, view};
 use super::watch::query;
-use super::{AsteriskDriver, Output, Received, InvokeId};
+use super::{AsteriskDriver, InvokeId, Output, Received};
 
 /// Prefix of the ActionID of the ping for which a snapshot waits.
 pub const SNAPSHOT: &str = "snapshot";

@@ -87,7 +87,12 @@ impl Connection {
         &self.namespace
     }
 
-    pub(crate) fn request(&mut self, purpose: RequestKind, body: &[u8], now: Timestamp) -> Result<Vec<u8>, EncodeError> {
+    pub(crate) fn request(
+        &mut self,
+        purpose: RequestKind,
+        body: &[u8],
+        now: Timestamp,
+    ) -> Result<Vec<u8>, EncodeError> {
         let invoke = self.invokes.open(purpose, now)?;
         match frame::encode(invoke, body) {
             Ok(bytes) => Ok(bytes),
@@ -99,7 +104,12 @@ impl Connection {
         }
     }
 
-    pub(crate) fn send_request(&mut self, purpose: RequestKind, service: Service, now: Timestamp) -> Result<Vec<u8>, EncodeError> {
+    pub(crate) fn send_request(
+        &mut self,
+        purpose: RequestKind,
+        service: Service,
+        now: Timestamp,
+    ) -> Result<Vec<u8>, EncodeError> {
         let body = csta::encode(&Payload::Service(service), &self.namespace);
         self.request(purpose, &body, now)
     }
@@ -211,7 +221,9 @@ mod tests {
     #[test]
     fn a_request_of_the_pbx_with_the_number_of_ours_is_not_our_answer() {
         let mut connection = Connection::default();
-        connection.send_request(RequestKind::Status, Service::RequestSystemStatus { line: None }, Timestamp(0)).unwrap();
+        connection
+            .send_request(RequestKind::Status, Service::RequestSystemStatus { line: None }, Timestamp(0))
+            .unwrap();
         let bytes = framed(1, "<SystemStatus><systemStatus>normal</systemStatus></SystemStatus>");
         let service = Service::SystemStatus { system_status: "normal".into() };
         assert_eq!(connection.read(&bytes).unwrap(), [Decoded::Service { invoke: 1, service }]);
@@ -238,7 +250,8 @@ mod tests {
         assert_eq!((xref.as_str(), error.is_well_formed), ("17", false));
         connection.send_request(RequestKind::Service(InvokeId(5)), Service::SystemRegister, Timestamp(0)).unwrap();
         let read = connection.read(&framed(1, "<MakeCallResponse>")).unwrap();
-        let [Decoded::Answer { purpose: RequestKind::Service(InvokeId(5)), content: Content::Unreadable(_) }] = &read[..]
+        let [Decoded::Answer { purpose: RequestKind::Service(InvokeId(5)), content: Content::Unreadable(_) }] =
+            &read[..]
         else {
             panic!("{read:?}")
         };

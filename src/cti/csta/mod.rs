@@ -11,7 +11,7 @@ mod status;
 use lyncpin_proto::config::{ApplicationSession, Cti, Secret};
 use lyncpin_proto::csta::{ED3, ED4, ED5, Failure, Outcome, Service};
 use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::link::{LinkRequest, LoginRefusal, Received, SystemStatus, InvokeId, Unreadable};
+use lyncpin_proto::machine::link::{InvokeId, LinkRequest, LoginRefusal, Received, SystemStatus, Unreadable};
 use lyncpin_proto::machine::whole_call::CallNews;
 
 use self::app_session::{AppSession, LoginInfo};
@@ -61,7 +61,8 @@ impl CstaDriver {
     }
 
     fn interpret(&mut self, decoded: Decoded, now: Timestamp) -> Result<Vec<Output>, LinkBroken> {
-        if let Decoded::Answer { purpose: RequestKind::Service(invoke_id), content: Content::Outcome(outcome) } = &decoded
+        if let Decoded::Answer { purpose: RequestKind::Service(invoke_id), content: Content::Outcome(outcome) } =
+            &decoded
             && let Some(service) = self.parameters.again(*invoke_id, outcome)
         {
             let bytes = self.connection.send_request(RequestKind::Service(*invoke_id), service, now)?;

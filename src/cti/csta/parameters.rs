@@ -146,7 +146,10 @@ mod tests {
             parameters.first(InvokeId(1), whole.clone());
             for invoke_id in 1..=3 {
                 assert_eq!(parameters.again(InvokeId(invoke_id), &Outcome::Failed(failure.clone())), None);
-                assert_eq!(parameters.first(InvokeId(invoke_id + 1), whole.clone()), make_call(None, Some("doNotPrompt")));
+                assert_eq!(
+                    parameters.first(InvokeId(invoke_id + 1), whole.clone()),
+                    make_call(None, Some("doNotPrompt"))
+                );
             }
         }
     }

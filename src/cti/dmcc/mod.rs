@@ -14,7 +14,7 @@ use lyncpin_proto::config::{Cti, Secret};
 use lyncpin_proto::csta::tree::Tree;
 use lyncpin_proto::csta::{self, EventBody, Failure, Outcome, Payload, Service};
 use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::link::{LinkRequest, LoginRefusal, Received, SystemStatus, InvokeId};
+use lyncpin_proto::machine::link::{InvokeId, LinkRequest, LoginRefusal, Received, SystemStatus};
 
 use self::devices::Devices;
 use self::ending::Endings;
@@ -289,7 +289,10 @@ impl DmccDriver {
         let mut outputs = Vec::new();
         for waiting in std::mem::take(&mut self.waiting) {
             if self.devices.unnamed(&waiting.service).iter().any(|unnamed| unnamed == device) {
-                outputs.push(Output::Received(Received::Answer { invoke_id: waiting.invoke_id, outcome: refusal.clone() }));
+                outputs.push(Output::Received(Received::Answer {
+                    invoke_id: waiting.invoke_id,
+                    outcome: refusal.clone(),
+                }));
             } else {
                 self.waiting.push(waiting);
             }
@@ -298,7 +301,12 @@ impl DmccDriver {
         outputs
     }
 
-    fn send_service(&mut self, invoke_id: InvokeId, mut service: Service, now: Timestamp) -> Result<Output, EncodeError> {
+    fn send_service(
+        &mut self,
+        invoke_id: InvokeId,
+        mut service: Service,
+        now: Timestamp,
+    ) -> Result<Output, EncodeError> {
         service.for_each_device_mut(|device| self.devices.hide(device));
         service.for_each_connection_mut(|connection| self.devices.hide(&mut connection.device));
         let payload = Payload::Service(service);

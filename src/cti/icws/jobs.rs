@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use lyncpin_proto::csta::{ConnectionId, Failure, Outcome, Service};
-use lyncpin_proto::machine::link::{SystemStatus, InvokeId};
+use lyncpin_proto::machine::link::{InvokeId, SystemStatus};
 use serde_json::Value;
 
 use super::phone::{Consultation, Phone, Stage};
@@ -126,12 +126,18 @@ impl IcwsDriver {
     /// still carries it out.
     pub(super) fn confirm_snapshot(&mut self, invoke_id: InvokeId, device: &str) -> Option<Output> {
         let (device, _) = self.phone(device).filter(|(_, phone)| phone.has_unanswered_request)?;
-        let bytes = self.resource("", RequestKind::Snapshot(invoke_id, device), Method::Get, "/connection", Value::Null);
+        let bytes =
+            self.resource("", RequestKind::Snapshot(invoke_id, device), Method::Get, "/connection", Value::Null);
         Some(Output::WriteFor { invoke_id, bytes })
     }
 
     /// Answers the snapshot if the server is in service. Otherwise it times out, and the session requests another one.
-    pub(super) fn snapshot_confirmed(&mut self, invoke_id: InvokeId, device: &str, arrival: &Arrival) -> Option<Output> {
+    pub(super) fn snapshot_confirmed(
+        &mut self,
+        invoke_id: InvokeId,
+        device: &str,
+        arrival: &Arrival,
+    ) -> Option<Output> {
         if checked(arrival)? != Output::Received(Received::Status(SystemStatus::Usable)) {
             return None;
         }

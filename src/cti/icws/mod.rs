@@ -44,7 +44,7 @@ use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::config::Cti;
 use lyncpin_proto::csta::{ConnectionId, Failure, MonitorObject, Outcome, Service};
 use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::link::{LinkRequest, Received, SystemStatus, InvokeId, Unreadable};
+use lyncpin_proto::machine::link::{InvokeId, LinkRequest, Received, SystemStatus, Unreadable};
 use serde_json::Value;
 
 pub use self::accounts::{Accounts, AccountsError};

@@ -13,7 +13,7 @@ use super::refusal::words;
 use super::status::Statuses;
 use super::wire::{Arrival, Method, Reply, RequestTarget, segment};
 use super::{IcwsDriver, Output, RequestKind};
-use crate::centre::{CentreAccount, CentreRequest, CentreReport};
+use crate::centre::{CentreAccount, CentreReport, CentreRequest};
 
 /// The accounts file is read again after this time.
 const ACCOUNTS_EVERY_MS: u64 = 10_000;

@@ -24,7 +24,13 @@ const LEAVE_AFTER_MS: u64 = 5_000;
 const RETRY_MS: u64 = 30_000;
 
 impl IcwsDriver {
-    pub(super) fn monitor_start(&mut self, invoke_id: InvokeId, device: &str, now: Timestamp, outputs: &mut Vec<Output>) {
+    pub(super) fn monitor_start(
+        &mut self,
+        invoke_id: InvokeId,
+        device: &str,
+        now: Timestamp,
+        outputs: &mut Vec<Output>,
+    ) {
         if self.phones.len() >= PHONES_MAX && !self.phones.contains_key(device) {
             let outcome = Outcome::Failed(Failure::overall_monitor_limit_exceeded());
             return outputs.push(Output::Received(Received::Answer { invoke_id, outcome }));

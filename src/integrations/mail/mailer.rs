@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_admin::{Done, ApiError};
+use lyncpin_admin::{ApiError, Done};
 use lyncpin_cluster::backoff::Backoff;
 use lyncpin_node::clock::now_ms;
 use lyncpin_proto::alert::{Alert, AlertKind};

@@ -6,7 +6,7 @@ use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
 use lyncpin_admin::view::role::Role;
-use lyncpin_admin::{Done, ApiError, Refusal};
+use lyncpin_admin::{ApiError, Done, Refusal};
 use lyncpin_node::actor::node::Node;
 use utoipa_axum::routes;
 

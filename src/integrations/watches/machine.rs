@@ -8,7 +8,7 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use lyncpin_proto::id::{Timestamp, SessionId};
+use lyncpin_proto::id::{SessionId, Timestamp};
 use lyncpin_proto::machine::directory::Appearance;
 
 /// A watch continues for this long beside the page. The page's link may not follow the phone's calls yet.

@@ -16,7 +16,7 @@ use lyncpin_node::store::changes::Changed;
 use lyncpin_node::store::{Record, job, part_of};
 use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::config::{Config, WatchedPhones};
-use lyncpin_proto::id::{Timestamp, SessionId};
+use lyncpin_proto::id::{SessionId, Timestamp};
 use lyncpin_proto::machine::directory::{Appearance, UserIndex};
 use lyncpin_proto::machine::input::Retire;
 use lyncpin_proto::machine::personal_phone::{Choice, own_phones};
@@ -188,7 +188,8 @@ impl WatchScheduler {
     }
 
     fn are_users_outdated(&self) -> bool {
-        let is_current = self.users.as_ref().is_some_and(|users| Arc::ptr_eq(users, &self.node.session_config.load().user_index));
+        let is_current =
+            self.users.as_ref().is_some_and(|users| Arc::ptr_eq(users, &self.node.session_config.load().user_index));
         let readers = self.node.call_feed.readers.load();
         let is_current = is_current && self.readers.as_ref().map(Arc::as_ptr) == readers.as_ref().map(Arc::as_ptr);
         !self.is_idle() && !is_current && self.node.clock.now().ms_from(self.users_read_at) >= USERS_EVERY_MS

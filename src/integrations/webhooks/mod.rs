@@ -19,7 +19,7 @@ use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
 use lyncpin_admin::feature::{Context, Feature};
-use lyncpin_admin::{Done, ApiError};
+use lyncpin_admin::{ApiError, Done};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::clock::{now_ms, since_epoch, utc};
 use lyncpin_node::supervision::spec::ChildSpec;
@@ -88,7 +88,8 @@ impl Webhooks {
     /// Sends a test event from this node. If the receiver accepts it, its queue is resumed.
     pub(crate) async fn test(&self, name: String) -> Result<Done, ApiError> {
         let found = self.settings.receivers.iter().enumerate().find(|(_, receiver)| receiver.name == name);
-        let (at, receiver) = found.ok_or_else(|| ApiError::refused(TestError::NoSuchReceiver { name: name.clone() }))?;
+        let (at, receiver) =
+            found.ok_or_else(|| ApiError::refused(TestError::NoSuchReceiver { name: name.clone() }))?;
         let timestamp = utc(now_ms()).replace(' ', "T") + "Z";
         let payload = json!({ "type": "webhook.test", "timestamp": timestamp, "data": { "receiver": name } });
         let attempt = self.post(at, format!("test_{:x}", since_epoch().as_nanos()), payload).await;

@@ -29,7 +29,12 @@ pub(super) fn load(records: &Records, key: &str) -> Option<QueuedEvent> {
 }
 
 pub(super) fn summary(key: Arc<str>, queued: &QueuedEvent) -> Event {
-    Event { at: Timestamp(queued.waiting_since_ms()), kind: kind(queued), call: queued.event.call.id.as_str().into(), key }
+    Event {
+        at: Timestamp(queued.waiting_since_ms()),
+        kind: kind(queued),
+        call: queued.event.call.id.as_str().into(),
+        key,
+    }
 }
 
 pub(super) fn waits_for(queued: &QueuedEvent, receiver: &WebhookReceiver) -> bool {

@@ -7,7 +7,7 @@ use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
 use lyncpin_admin::view::role::Role;
-use lyncpin_admin::{Backend, Done, ApiError};
+use lyncpin_admin::{ApiError, Backend, Done};
 use utoipa_axum::routes;
 
 use super::view::ReceiverView;

@@ -12,7 +12,7 @@ use tokio::time::sleep;
 
 use super::control::{CommandResult, LoadMix, LoadResults};
 use crate::pbx_control::PbxControl;
-use crate::workload::{RequestCounts, Caller, Results, Shift, send_request};
+use crate::workload::{Caller, RequestCounts, Results, Shift, send_request};
 
 /// Pause after a request without an answer.
 const UNANSWERED_DELAY_MS: u64 = 5;

@@ -144,7 +144,11 @@ fn walk(steps: &[Step]) -> Result<BTreeMap<&'static str, usize>, TestCaseError> 
         for (name, view) in &views {
             let snapshot = model.snapshot_device(name).expect("the device exists");
             let reported = view.matches(&snapshot);
-            prop_assert!(reported, "step {index}: {description}: {view:?}\nis not {snapshot:?}\nafter {:?}", applied.events);
+            prop_assert!(
+                reported,
+                "step {index}: {description}: {view:?}\nis not {snapshot:?}\nafter {:?}",
+                applied.events
+            );
         }
     }
     Ok(done)

@@ -236,7 +236,8 @@ impl Call {
 
     /// A session description has come. Returns what is wrong with it.
     pub fn receive_description(&mut self, message: &Message, is_answer_due: bool) -> Option<String> {
-        let description = message.method().map_or_else(|| message.status().unwrap_or_default().to_string(), str::to_owned);
+        let description =
+            message.method().map_or_else(|| message.status().unwrap_or_default().to_string(), str::to_owned);
         if message.body.is_empty() {
             return (is_answer_due && self.exchange == Exchange::Offered)
                 .then(|| format!("{description} has no answer to our offer"));
@@ -246,7 +247,8 @@ impl Call {
             return Some(format!("{description} has an unreadable description"));
         };
         self.remote_media = Some(remote_media);
-        let fault = (self.exchange == Exchange::Received).then(|| format!("{description} offers again before our answer"));
+        let fault =
+            (self.exchange == Exchange::Received).then(|| format!("{description} offers again before our answer"));
         self.exchange = if self.exchange == Exchange::Offered { Exchange::Settled } else { Exchange::Received };
         fault
     }

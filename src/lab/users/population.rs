@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use clap::ValueEnum;
 use lyncpin_node::client::{Product, UserOptions};
-use lyncpin_proto::config::{NotText, Diagnostic, USUAL_ENCODINGS, decode};
+use lyncpin_proto::config::{Diagnostic, NotText, USUAL_ENCODINGS, decode};
 use lyncpin_users::files::{Column, LINE_COLUMN, SIP_COLUMN, Table};
 
 use super::options::{UsersOptions, fill};

@@ -62,7 +62,9 @@ impl Test {
             writeln!(err, "no [[cti]] link has this name -> choose one of: {}", names.join(", "))?;
             return Ok(ExitCode::FAILURE);
         };
-        for warning in report.problems.iter().filter(|diagnostic| diagnostic.rule == lyncpin_users::files::UNKNOWN_GROUP) {
+        for warning in
+            report.problems.iter().filter(|diagnostic| diagnostic.rule == lyncpin_users::files::UNKNOWN_GROUP)
+        {
             writeln!(err, "{warning}\n")?;
         }
         if let Some(warning) = lyncpin_users::files::unstated_prefix(&config) {

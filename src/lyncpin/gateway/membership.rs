@@ -91,9 +91,11 @@ impl Membership {
         }
         let modes = match &mut self.modes {
             Some(modes) => modes,
-            none => {
-                none.insert(Modes::new(ClusterNode::start(config).await?, Clock::starting_at(Timestamp(0)), CALL_READER))
-            }
+            none => none.insert(Modes::new(
+                ClusterNode::start(config).await?,
+                Clock::starting_at(Timestamp(0)),
+                CALL_READER,
+            )),
         };
         self.starting.insert(StartingBackend::of(config)).report_to(modes.voter());
         if modes.voter().is_replaced() {

@@ -7,7 +7,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use bytes::Bytes;
-use lyncpin_proto::id::{Timestamp, SessionId};
+use lyncpin_proto::id::{SessionId, Timestamp};
 use lyncpin_proto::machine::handover::Report;
 use serde::de::{self, DeserializeOwned};
 use serde::{Deserialize, Serialize};
@@ -195,10 +195,16 @@ mod tests {
                 r#"{"trunk":{"take":{"call":"5f","version":12}}}"#,
             ),
             (
-                PeerRequest::Reachability(Report { takes_users: true, systems: vec![(None, Reachability::Lost { for_ms: 7 })] }),
+                PeerRequest::Reachability(Report {
+                    takes_users: true,
+                    systems: vec![(None, Reachability::Lost { for_ms: 7 })],
+                }),
                 r#"{"reach":{"takes_users":true,"systems":[[null,{"lost":{"for_ms":7}}]]}}"#,
             ),
-            (PeerRequest::Follow(FollowRequest::new(vec![session()], false)), r#"{"follow":["5f"],"have_moved":false}"#),
+            (
+                PeerRequest::Follow(FollowRequest::new(vec![session()], false)),
+                r#"{"follow":["5f"],"have_moved":false}"#,
+            ),
             (PeerRequest::Admin(raw(r#""services""#)), r#"{"admin":"services"}"#),
             (PeerRequest::PhonePage(raw(r#"{"views":{"users":[]}}"#)), r#"{"phone_page":{"views":{"users":[]}}}"#),
         ]

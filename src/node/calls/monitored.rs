@@ -8,7 +8,9 @@ use std::time::Duration;
 use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::call_back::{CallBack, Closing};
 use lyncpin_proto::machine::call_journal::{Journal, PhoneCall};
-use lyncpin_proto::machine::monitored_call::{Check, LegReport, MonitoredCall, Observer, CallBackDecision, journal_of_call};
+use lyncpin_proto::machine::monitored_call::{
+    CallBackDecision, Check, LegReport, MonitoredCall, Observer, journal_of_call,
+};
 use parking_lot::Mutex;
 use tracing::warn;
 

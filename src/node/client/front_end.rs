@@ -17,7 +17,7 @@ use tokio::time::{Instant, timeout};
 
 use super::dialog::{self, Path};
 use super::flow::{self, FlowEnd, Replies};
-use super::history::{Entry, Origin, EntryKind};
+use super::history::{Entry, EntryKind, Origin};
 use super::ids::Ids;
 use super::options::{Direction, FrontEndOptions, Spread};
 use super::redial::Redial;

@@ -31,7 +31,7 @@ pub use call_view::{Call, CallView, Missed, Party, Phase, UnexpectedEvent};
 pub use dialog::is_for_now;
 pub use flow::FlowEnd;
 pub use front_end::{ConnectError, FLOWS_MAX, FlowId, FrontEnd};
-pub use history::{Entry, History, Operation, OperationResult, RecentHistory, StreamedHistory, EntryKind};
+pub use history::{Entry, EntryKind, History, Operation, OperationResult, RecentHistory, StreamedHistory};
 pub use options::{Direction, EventAnswer, FrontEndOptions, Io, Secure, Spread, Tap, UserOptions};
 pub use product::{Product, RefreshMethod};
 pub use reply::{Reply, Unanswered};

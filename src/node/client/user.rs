@@ -10,10 +10,10 @@ use lyncpin_proto::sip::Message;
 use tokio::time::{Instant, timeout_at};
 
 use super::call_view::CallView;
-use super::core::{Ready, Completion};
+use super::core::{Completion, Ready};
 use super::dialog::Dialog;
 use super::front_end::FlowId;
-use super::history::{Operation, OperationResult, EntryKind};
+use super::history::{EntryKind, Operation, OperationResult};
 use super::reply::{Reply, Unanswered};
 use super::user_state::UserState;
 use super::{Direction, EventAnswer, RefreshMethod, Violation, classify};

@@ -177,7 +177,8 @@ impl Filter {
         // Err of the handle: the subscriber is gone, and no line is written any more.
         self.handle.reload(parsed(filter)?).map_err(|_| BadFilter)?;
         let changes = now.changes + 1;
-        *now = CurrentFilter { filter: filter.to_owned(), until: length.map(|length| Instant::now() + length), changes };
+        *now =
+            CurrentFilter { filter: filter.to_owned(), until: length.map(|length| Instant::now() + length), changes };
         Ok(changes)
     }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use lyncpin_cluster::mutant::{Mutant, mutant};
 use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::pair_time::{self, AGREE_MS, Clocks, ClockSync};
+use lyncpin_proto::machine::pair_time::{self, AGREE_MS, ClockSync, Clocks};
 use lyncpin_proto::machine::session::Session;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
@@ -92,11 +92,7 @@ impl PairClock {
     pub fn compare(&self, reading: Reading, requested_at: Instant) -> Compared {
         let age_ms = (requested_at.elapsed() / 2).as_millis() as u64;
         let ahead = |ms: u64| self.ahead(Timestamp(ms).after_ms(age_ms));
-        Compared(Clocks {
-            wall_ms: ahead(reading.wall_ms),
-            pair_ms: ahead(reading.pair_ms),
-            sync: reading.sync,
-        })
+        Compared(Clocks { wall_ms: ahead(reading.wall_ms), pair_ms: ahead(reading.pair_ms), sync: reading.sync })
     }
 
     fn ahead(&self, time: Timestamp) -> i64 {

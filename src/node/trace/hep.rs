@@ -124,7 +124,14 @@ fn connect((host, port): &(String, u16)) -> io::Result<UdpSocket> {
 }
 
 /// One HEP3 packet. `None`: the message is too long for a datagram.
-pub fn packet(at_us: u64, direction: Direction, ends: &Ends, agent: u32, call_id: &str, text: &[u8]) -> Option<Vec<u8>> {
+pub fn packet(
+    at_us: u64,
+    direction: Direction,
+    ends: &Ends,
+    agent: u32,
+    call_id: &str,
+    text: &[u8],
+) -> Option<Vec<u8>> {
     let mut out = b"HEP3\0\0".to_vec();
     let local = ends.local.unwrap_or_else(|| super::pcap::unknown(ends.peer));
     let (from, to) = match direction {

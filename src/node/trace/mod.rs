@@ -20,7 +20,7 @@ use std::net::SocketAddr;
 
 pub use filter::Filter;
 pub use hep::{Collector, packet};
-pub use line::{Line, Direction, LineKind};
+pub use line::{Direction, Line, LineKind};
 pub use mask::{masked, masked_head, masked_xml, strictly_masked};
 pub use pcap::Capture;
 pub use tap::{TRACE_LINES_MAX, Tap, TooMany, Tracing};

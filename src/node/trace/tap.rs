@@ -13,7 +13,7 @@ use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout_at};
 
 use super::hep::Collector;
-use super::line::{Line, Direction, LineKind};
+use super::line::{Direction, Line, LineKind};
 use super::mask::{masked_message, masked_xml, without_keys, without_secrets};
 use super::recording::Intake;
 use super::{Ends, Filter};

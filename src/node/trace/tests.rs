@@ -159,10 +159,14 @@ async fn a_trace_shows_the_users_messages_and_their_sessions_links_alone() {
     tap.cti(Direction::Out, "cm1", &hers, xml);
     for (tracing, number) in [(&mut masked, "xxxxxxxxx01"), (&mut whole, "14255550101")] {
         assert_eq!(tracing.next().await.unwrap().kind, begun());
-        let LineKind::Sip { direction, summary, text, peer, .. } = tracing.next().await.unwrap().kind else { panic!("SIP") };
+        let LineKind::Sip { direction, summary, text, peer, .. } = tracing.next().await.unwrap().kind else {
+            panic!("SIP")
+        };
         assert_eq!((direction, summary.as_str(), peer), (Direction::In, "INFO MakeCall", ends().peer));
         assert!(text.contains(&format!("tel:+{number}")), "{text}");
-        let LineKind::Cti { direction, link, summary, text } = tracing.next().await.unwrap().kind else { panic!("CTI") };
+        let LineKind::Cti { direction, link, summary, text } = tracing.next().await.unwrap().kind else {
+            panic!("CTI")
+        };
         assert_eq!((direction, link.as_str(), summary.as_str()), (Direction::Out, "cm1", "MakeCall"));
         assert_eq!(text, format!("<called>{number}</called>"));
     }

@@ -84,7 +84,8 @@ impl KeptEngine {
 
     fn copy(&self) {
         let Some(copies) = &self.copies else { return };
-        for (description, path) in [("certificate", &self.files.certificate), ("authorities", &self.files.authorities)] {
+        for (description, path) in [("certificate", &self.files.certificate), ("authorities", &self.files.authorities)]
+        {
             let kept = files::read(path).and_then(|bytes| copies.last_good.keep(&copies.file(description), &bytes));
             if let Err(error) = kept {
                 tracing::warn!(reason = %error, what = description, "no copy can be kept for a start with broken files");

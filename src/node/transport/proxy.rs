@@ -212,7 +212,11 @@ mod tests {
         use Inspection::{Harmless, ProxyHeader, Undecided};
         let last = |chunks: &[&[u8]]| {
             let mut first = FirstBytes::default();
-            chunks.iter().map(|chunk| first.inspect(chunk)).find(|inspection| *inspection != Undecided).unwrap_or(Undecided)
+            chunks
+                .iter()
+                .map(|chunk| first.inspect(chunk))
+                .find(|inspection| *inspection != Undecided)
+                .unwrap_or(Undecided)
         };
         for size in 1..=SIGNATURE.len() {
             assert_eq!(last(&SIGNATURE.chunks(size).collect::<Vec<_>>()), ProxyHeader, "chunks of {size}");

@@ -8,7 +8,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_cti::centre::{CentreAccount, CentreRequest, CentreBoard, CentreReport};
+use lyncpin_cti::centre::{CentreAccount, CentreBoard, CentreReport, CentreRequest};
 use lyncpin_node::clock::Clock;
 use lyncpin_node::store::{Claims, MemoryStore, RecordBody, Records};
 use lyncpin_proto::config::{Presence, PresencePool};

@@ -241,7 +241,9 @@ fn bounds(config: &Config, found: &mut Vec<Diagnostic>) {
     }
     if sip.contact_port == Some(0) {
         let diagnostic = Diagnostic::fault("range", "sip.contact_port").value("0");
-        found.push(diagnostic.allowed("allowed is a port from 1 to 65535").remedy("leave the key out, or name the port"));
+        found.push(
+            diagnostic.allowed("allowed is a port from 1 to 65535").remedy("leave the key out, or name the port"),
+        );
     }
 
     let words =
@@ -262,10 +264,12 @@ fn bounds(config: &Config, found: &mut Vec<Diagnostic>) {
 fn profiles(config: &Config, found: &mut Vec<Diagnostic>) {
     let mut first_at: HashMap<&str, usize> = HashMap::new();
     for (n, profile) in config.profile.iter().enumerate() {
-        let diagnostic =
-            |rule| Diagnostic::fault(rule, format!("profile[{n}].user_agent")).value(format!("{:?}", profile.user_agent));
+        let diagnostic = |rule| {
+            Diagnostic::fault(rule, format!("profile[{n}].user_agent")).value(format!("{:?}", profile.user_agent))
+        };
         if n == PROFILES_MAX {
-            let diagnostic = diagnostic("too_many_profiles").allowed(format!("at most {PROFILES_MAX} profiles are held"));
+            let diagnostic =
+                diagnostic("too_many_profiles").allowed(format!("at most {PROFILES_MAX} profiles are held"));
             found.push(diagnostic.remedy("remove some; the longest matching prefix wins"));
         }
         if let Some(grace_s) = profile.refresh_grace_s

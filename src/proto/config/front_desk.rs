@@ -21,7 +21,8 @@ pub(super) fn check(config: &Config, found: &mut Vec<Diagnostic>) {
             if code.as_deref().is_none_or(is_dialable) {
                 continue;
             }
-            let diagnostic = Diagnostic::fault("form", format!("cti[{n}].{key}")).allowed("it has only digits, * and #");
+            let diagnostic =
+                Diagnostic::fault("form", format!("cti[{n}].{key}")).allowed("it has only digits, * and #");
             found.push(diagnostic.remedy("enter what a person dials at the phone"));
         }
         let is_name = |name: &String| !name.is_empty() && !name.contains(char::is_control);
@@ -32,8 +33,8 @@ pub(super) fn check(config: &Config, found: &mut Vec<Diagnostic>) {
         }
     }
     if !config.phone_page.callers_shown_to.iter().all(|user| user == EVERYONE || user.contains('@')) {
-        let diagnostic =
-            Diagnostic::fault("form", "phone_page.callers_shown_to").allowed("mail addresses, SIP addresses, or \"all\"");
+        let diagnostic = Diagnostic::fault("form", "phone_page.callers_shown_to")
+            .allowed("mail addresses, SIP addresses, or \"all\"");
         found.push(diagnostic.remedy("enter one such as \"alice@contoso.com\""));
     }
     let is_number = |number: &String| number == EVERYONE || is_dialable(number.trim_prefix('+'));

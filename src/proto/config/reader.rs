@@ -175,9 +175,11 @@ impl<'i> Input<'i> {
         };
         if is_secret && siblings.contains(&"password_file") {
             self.report(
-                Diagnostic { rule: "secret_in_file", ..diagnostic }.allowed("secrets are not allowed in this file").remedy(
-                    "write it to a file only the gateway reads and name that in password_file, or use password_env",
-                ),
+                Diagnostic { rule: "secret_in_file", ..diagnostic }
+                    .allowed("secrets are not allowed in this file")
+                    .remedy(
+                        "write it to a file only the gateway reads and name that in password_file, or use password_env",
+                    ),
             );
             return;
         }

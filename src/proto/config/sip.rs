@@ -145,8 +145,8 @@ impl Sip {
         let is_no_name = is_loopback(name) || name.parse::<IpAddr>().is_ok_and(|address| address.is_unspecified());
         let exposed = self.listen.iter().find(|address| is_no_name && !address.is_loopback())?;
         let diagnostic = Diagnostic::warning(NO_NAME, "sip.fqdn").value(format!("{name:?}"));
-        let diagnostic =
-            diagnostic.allowed(format!("front ends connect to {exposed}, and would then look for the gateway at {name}"));
+        let diagnostic = diagnostic
+            .allowed(format!("front ends connect to {exposed}, and would then look for the gateway at {name}"));
         Some(diagnostic.remedy("write the name by which they reach it: fqdn = \"rccgw.contoso.com\""))
     }
 

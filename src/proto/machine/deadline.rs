@@ -69,7 +69,11 @@ mod tests {
             let mut request = info();
             value.into_iter().for_each(|value| request.headers.push(HEADER, value));
             let text = request.to_bytes();
-            assert_eq!((of(&request, Timestamp(1)), &*for_other_node(&text, Timestamp(1))), (None, &*text), "{value:?}");
+            assert_eq!(
+                (of(&request, Timestamp(1)), &*for_other_node(&text, Timestamp(1))),
+                (None, &*text),
+                "{value:?}"
+            );
         }
     }
 }

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::effect::NextHop;
 use super::rules::SessionConfig;
-use super::session_timer::{Agreed, RequestedTimer, Refresher};
+use super::session_timer::{Agreed, Refresher, RequestedTimer};
 use super::transaction::{OpenRequest, RemoteCSeq};
 use crate::id::Timestamp;
 pub use crate::sip::dialog::ROUTES_MAX;
@@ -80,7 +80,12 @@ pub enum NotADialog {
 
 impl Dialog {
     /// Begins the dialog an INVITE asks for (RFC 3261 §12.1.1).
-    pub(crate) fn begin(invite: &Message, local_tag: &str, config: &SessionConfig, now: Timestamp) -> Result<Self, NotADialog> {
+    pub(crate) fn begin(
+        invite: &Message,
+        local_tag: &str,
+        config: &SessionConfig,
+        now: Timestamp,
+    ) -> Result<Self, NotADialog> {
         let from = invite.headers.from()?;
         let target = dialog::remote_target(invite)?.ok_or(NotADialog::NoContact)?;
         let remote_tag = from.tag().ok_or(NotADialog::NoFromTag)?.to_owned();
@@ -127,7 +132,12 @@ impl Dialog {
 
     /// Updates route set, target and expiry from a target refresh (UPDATE, re-INVITE). If the request has
     /// Record-Route, the route set is replaced: this is how Lync repairs it.
-    pub(crate) fn refresh(&mut self, request: &Message, config: &SessionConfig, now: Timestamp) -> Result<(), NotADialog> {
+    pub(crate) fn refresh(
+        &mut self,
+        request: &Message,
+        config: &SessionConfig,
+        now: Timestamp,
+    ) -> Result<(), NotADialog> {
         self.reroute(request)?;
         self.agree_expiry(request, config, now);
         Ok(())
@@ -135,7 +145,12 @@ impl Dialog {
 
     /// Updates route set, target and expiry from the 2xx to our UPDATE. We are the caller in that transaction, so the
     /// order of the routes (RFC 3261 §12.1.2) and the roles of the session timer (RFC 4028 §7.2) are reversed.
-    pub(crate) fn refreshed_by(&mut self, response: &Message, config: &SessionConfig, now: Timestamp) -> Result<(), NotADialog> {
+    pub(crate) fn refreshed_by(
+        &mut self,
+        response: &Message,
+        config: &SessionConfig,
+        now: Timestamp,
+    ) -> Result<(), NotADialog> {
         self.reroute(response)?;
         let mut agreed = self.agreed();
         if let Ok(Some((seconds, refresher))) = response.headers.session_expires() {

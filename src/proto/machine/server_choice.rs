@@ -111,7 +111,9 @@ pub fn choose(topology: Topology, servers: &[Server], requester: Requester, turn
         _ if own.link == LinkHealth::Lost => true,
         Presence::InCall if own.answers() => false,
         _ if other.phone == Presence::InCall => true,
-        _ if !own.answers() || own.phone == Presence::Unknown => requester == Requester::Resumed(present) && other.serves(),
+        _ if !own.answers() || own.phone == Presence::Unknown => {
+            requester == Requester::Resumed(present) && other.serves()
+        }
         Presence::Absent => other.serves(),
         Presence::Refused => other.phone != Presence::Refused,
         _ => topology == Topology::Separate && best < present,

@@ -11,7 +11,7 @@ use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::config::{Config, Secret};
 use lyncpin_proto::machine::access::AccountStatus;
 use lyncpin_users::active_directory::poll::tls;
-use lyncpin_users::active_directory::{Cause, DomainAccounts, NotSignedIn, Person, Refusal, DomainAccountStatus};
+use lyncpin_users::active_directory::{Cause, DomainAccountStatus, DomainAccounts, NotSignedIn, Person, Refusal};
 use parking_lot::{Mutex, MutexGuard};
 use tracing::warn;
 

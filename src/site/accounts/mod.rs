@@ -22,7 +22,7 @@ use std::time::Duration;
 use futures_util::future::BoxFuture;
 use lyncpin_admin::auth::identity::Identity;
 use lyncpin_admin::feature::{Context, Feature};
-use lyncpin_admin::{Backend, ApiError};
+use lyncpin_admin::{ApiError, Backend};
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::spawn_task;
 use lyncpin_node::supervision::spec::ChildSpec;

@@ -4,7 +4,7 @@
 
 use lyncpin_proto::machine::access::{AccountStatus, Action, Credential, Denial, PersonStatus, decide};
 use lyncpin_proto::machine::api_token::ApiToken;
-use lyncpin_proto::machine::personal_phone::{UserProfile, PhoneAccount, PhoneSignIn};
+use lyncpin_proto::machine::personal_phone::{PhoneAccount, PhoneSignIn, UserProfile};
 use lyncpin_users::UserList;
 
 use super::account_book::AccountBook;

@@ -2,7 +2,7 @@
 //! person.
 
 use lyncpin_admin::auth::identity::hashed_token;
-use lyncpin_admin::backend::{Backend, ApiError};
+use lyncpin_admin::backend::{ApiError, Backend};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::personal_phone::key;
 use lyncpin_node::store::RecordBody;
@@ -10,7 +10,7 @@ use lyncpin_node::store::site::{Edit, EditError};
 use lyncpin_proto::machine::api_token::ApiToken;
 use lyncpin_proto::machine::directory::user_hash;
 use lyncpin_proto::machine::person_id::Address;
-use lyncpin_proto::machine::personal_phone::{UserProfile, PhoneAccount, PhoneSignIn};
+use lyncpin_proto::machine::personal_phone::{PhoneAccount, PhoneSignIn, UserProfile};
 use lyncpin_users::UserList;
 use tracing::warn;
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use lyncpin_admin::{Backend, ApiError, Refusal};
+use lyncpin_admin::{ApiError, Backend, Refusal};
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::store::Records;
 use lyncpin_node::store::contents::Contents;

@@ -105,11 +105,7 @@ fn with_present_key(record: &Record, people: &SavedPeople, tally: &mut Tally) ->
 }
 
 /// The person may have signed in to the page again, and has a record without a choice then.
-fn merged(
-    present: Option<&UserProfile>,
-    saved: &UserProfile,
-    is_revoked: &IsRevoked,
-) -> Result<UserProfile, Skip> {
+fn merged(present: Option<&UserProfile>, saved: &UserProfile, is_revoked: &IsRevoked) -> Result<UserProfile, Skip> {
     let Some(present) = present else {
         let mut phone = saved.clone();
         phone.admit(saved);

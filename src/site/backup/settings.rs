@@ -138,8 +138,9 @@ fn merge(
         if !checked.has_faults() || kept.len() == SECTIONS.len() {
             return (version, checked.config, secrets);
         }
-        let is_faulty =
-            |name: &&str| checked.diagnostics.iter().any(|diagnostic| diagnostic.is_fault() && is_within(&diagnostic.key, name));
+        let is_faulty = |name: &&str| {
+            checked.diagnostics.iter().any(|diagnostic| diagnostic.is_fault() && is_within(&diagnostic.key, name))
+        };
         match SECTIONS.into_iter().filter(is_faulty).find(|name| !kept.contains(name)) {
             Some(name) => kept.extend([name]),
             None => kept.extend(SECTIONS),

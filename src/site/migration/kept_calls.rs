@@ -102,7 +102,8 @@ impl People {
         if people.is_empty() {
             return Ok(());
         }
-        let successors = Vec::from_iter(people.iter().map(|successor| Owner::Person(self.registry.person_at(successor))));
+        let successors =
+            Vec::from_iter(people.iter().map(|successor| Owner::Person(self.registry.person_at(successor))));
         let note = |record: &mut AddressRecord| {
             let passed = &mut record.person.disputed.passed;
             if !passed.contains(&kept.calls) {

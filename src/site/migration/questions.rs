@@ -17,7 +17,9 @@ use crate::people::register::PREFIX;
 const CLOSED: &str = "closed_since_ms";
 
 fn has_waiting_rows(records: &Records) -> bool {
-    waiting::conflicts(records).iter().any(|conflict: &IdentityConflict| conflict.is_of_import() && !conflict.is_held_back)
+    waiting::conflicts(records)
+        .iter()
+        .any(|conflict: &IdentityConflict| conflict.is_of_import() && !conflict.is_held_back)
 }
 
 impl People {

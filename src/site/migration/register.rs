@@ -227,7 +227,11 @@ impl People {
         for addresses in commits(conversion.next.keys().cloned(), conversion.linked.clone()) {
             let by_key = BTreeMap::from_iter(addresses.into_iter().map(|address| (key(&address), address)));
             let decide = |key: &str, stored: Option<&Raw<ADDRESS>>| conversion.decide(&by_key[key], stored);
-            self.registry.0.edit_all(&Vec::from_iter(by_key.keys().cloned()), decide).await.map_err(ApiError::failed)?;
+            self.registry
+                .0
+                .edit_all(&Vec::from_iter(by_key.keys().cloned()), decide)
+                .await
+                .map_err(ApiError::failed)?;
         }
         rewrite::<ANSWERED>(&self.registry.0, &answers, |_, answer| convert_answer(answer, now_ms)).await
     }

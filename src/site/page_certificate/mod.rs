@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use lyncpin_admin::feature::{Alerts, Context, Feature};
-use lyncpin_admin::{Done, Figures, ApiError, Refusal};
+use lyncpin_admin::{ApiError, Done, Figures, Refusal};
 use lyncpin_node::clock::{seconds_until, utc};
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::store::kinds::RecordType;

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use lyncpin_admin::{Done, ApiError, Role};
+use lyncpin_admin::{ApiError, Done, Role};
 use lyncpin_node::actor::personal_phone::key;
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_proto::machine::api_token::{ApiToken, TokenScope};
 use lyncpin_proto::machine::person_id::Address;
-use lyncpin_proto::machine::personal_phone::{UserProfile, PhoneAccount};
+use lyncpin_proto::machine::personal_phone::{PhoneAccount, UserProfile};
 use lyncpin_proto::text::plural::counted;
 use serde::Serialize;
 use utoipa::ToSchema;

@@ -12,7 +12,7 @@ use lyncpin_proto::machine::person_id::{Address, PersonId};
 use lyncpin_proto::machine::user_list::{ListedUser, Source};
 use lyncpin_users::UserList;
 use lyncpin_users::identity::{
-    Answer, Description, Extent, MatchResult, Person, IdentityConflict, Resemblances, Rows, WithoutRow, compare,
+    Answer, Description, Extent, IdentityConflict, MatchResult, Person, Resemblances, Rows, WithoutRow, compare,
     remove_misplaced_ids,
 };
 use lyncpin_users::waiting::Mask;
@@ -82,7 +82,8 @@ fn unsettled_rows(listing: &Listing, people: &[Person], settled: &BTreeSet<Addre
     let addresses: BTreeSet<&Address> = people.iter().map(|person| &person.address).collect();
     // After a start there is no earlier list. Every row then counts as new if a listed person without an open question
     // has changed.
-    let has_changed = people.iter().any(|person| person.without_row == WithoutRow::Leaves && person.conflict_kind.is_none());
+    let has_changed =
+        people.iter().any(|person| person.without_row == WithoutRow::Leaves && person.conflict_kind.is_none());
     let mut rows = Vec::new();
     for (address, listed) in &listing.rows {
         if settled.contains(address) {

@@ -8,7 +8,7 @@ use lyncpin_admin::auth::identity::Identity;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_proto::machine::directory::user_hash;
 use lyncpin_proto::machine::person_id::Address;
-use lyncpin_users::identity::{Answer, EntryChange, RegistryAccess, IdentityConflict};
+use lyncpin_users::identity::{Answer, EntryChange, IdentityConflict, RegistryAccess};
 use lyncpin_users::routes::import::{Plan, PresentList};
 use lyncpin_users::{api_error, source_rows, waiting};
 
@@ -67,7 +67,8 @@ impl RegistryAccess for People {
 impl People {
     async fn import_conflicts(&self) -> Vec<IdentityConflict> {
         let records = self.registry.0.clone();
-        run_blocking(move || waiting::conflicts(&records).into_iter().filter(IdentityConflict::is_of_import).collect()).await
+        run_blocking(move || waiting::conflicts(&records).into_iter().filter(IdentityConflict::is_of_import).collect())
+            .await
     }
 
     /// Carries out the import of a whole file. It replaces the earlier questions about its people.

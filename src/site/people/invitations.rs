@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use lyncpin_admin::auth::identity::{hashed_token, token_naming, user_of_token};
-use lyncpin_admin::{Failure, ApiError, Refusal, Role};
+use lyncpin_admin::{ApiError, Failure, Refusal, Role};
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::store::site::EditError;

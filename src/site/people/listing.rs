@@ -12,7 +12,7 @@ use lyncpin_users::identity::{Description, Resemblances};
 use lyncpin_users::source_rows::{self, SourceRow};
 use lyncpin_users::waiting::Mask;
 
-use super::machine::{AddressRecord, FileRow, RegisteredPerson, Marks, State};
+use super::machine::{AddressRecord, FileRow, Marks, RegisteredPerson, State};
 use super::review::AddressRecords;
 
 /// The rows of all sources at one address.
@@ -173,7 +173,10 @@ impl Listing {
 impl ListedRows {
     /// The facts and the entries of the holder's own rows. A further row with an entirely different name is left out,
     /// because it may be a successor's, who must not become this person when the other rows are removed.
-    pub fn own_part(&self, RegisteredPerson { marks, description, .. }: &RegisteredPerson) -> (Description, Vec<String>) {
+    pub fn own_part(
+        &self,
+        RegisteredPerson { marks, description, .. }: &RegisteredPerson,
+    ) -> (Description, Vec<String>) {
         let mut own = Description::default();
         let mut entries = self.marks.entries.clone();
         for (id, row) in &self.each {

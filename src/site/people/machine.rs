@@ -271,7 +271,10 @@ impl AddressRecord {
     pub(super) fn vacate(&mut self, now_ms: u64) -> RegisteredPerson {
         // With the time, ids also differ from those of a backup that is restored later.
         self.generation = now_ms.max(self.generation + 1);
-        let next = RegisteredPerson { since_ms: now_ms, ..RegisteredPerson::new(&self.address, self.generation, State::Vacant) };
+        let next = RegisteredPerson {
+            since_ms: now_ms,
+            ..RegisteredPerson::new(&self.address, self.generation, State::Vacant)
+        };
         std::mem::replace(&mut self.person, next)
     }
 }

@@ -7,7 +7,7 @@ use lyncpin_proto::machine::person_id::{Address, PersonId};
 use lyncpin_proto::machine::transaction::fingerprint;
 
 use super::listing::ListedRows;
-use super::machine::{AddressPeriod, AddressRecord, RegisteredPerson, Marks, State};
+use super::machine::{AddressPeriod, AddressRecord, Marks, RegisteredPerson, State};
 use super::review::{AddressRecords, add_vacant};
 
 /// The most former addresses, aliases or colleagues of one person. Beyond it, the second oldest is dropped.

@@ -15,7 +15,7 @@ use lyncpin_node::store::site::{Edit, EditError};
 use lyncpin_proto::machine::directory::UserIndex;
 use lyncpin_proto::machine::person_id::{Address, PersonId};
 use lyncpin_proto::machine::personal_phone::UserProfile;
-use lyncpin_users::identity::{Extent, Kind, IdentityConflict, InheritedData, held_back};
+use lyncpin_users::identity::{Extent, IdentityConflict, InheritedData, Kind, held_back};
 use lyncpin_users::waiting::{self, Mask};
 use lyncpin_users::{UserList, api_error, source_rows};
 use tracing::{error, info};
@@ -63,7 +63,11 @@ impl PhonePageUsers {
             return InheritedData::Access;
         }
         // At a site with only Lync, no person ever looks at recent calls.
-        if record.person.state == State::Vacant || self.0.is_empty() { InheritedData::Nothing } else { InheritedData::Calls }
+        if record.person.state == State::Vacant || self.0.is_empty() {
+            InheritedData::Nothing
+        } else {
+            InheritedData::Calls
+        }
     }
 }
 
@@ -133,7 +137,11 @@ fn next_step(
     let mut context = Context {
         page_users: survey.page_users.clone(),
         candidates: candidate_addresses(&asked).cloned().collect(),
-        conflict_kinds: asked.iter().filter(|one| one.is_held_back).map(|one| (one.address.clone(), one.kind)).collect(),
+        conflict_kinds: asked
+            .iter()
+            .filter(|one| one.is_held_back)
+            .map(|one| (one.address.clone(), one.kind))
+            .collect(),
         file: Extent { people_count: last.columns.people_count(), changed_count: last.columns.replaced_in(&columns) },
         last,
     };

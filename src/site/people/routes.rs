@@ -11,7 +11,7 @@ use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
-use lyncpin_admin::{Done, ApiError, Role};
+use lyncpin_admin::{ApiError, Done, Role};
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::text::csv_cell::csv_cell;
 use lyncpin_proto::text::plural::counted;

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures_util::future::BoxFuture;
-use lyncpin_admin::{Done, ApiError};
+use lyncpin_admin::{ApiError, Done};
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::store::RecordBody;
 use lyncpin_node::store::kinds::RecordType;

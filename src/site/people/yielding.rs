@@ -14,7 +14,7 @@ use lyncpin_proto::machine::user_list::Source;
 use lyncpin_users::UserList;
 use lyncpin_users::files::is_generated;
 use lyncpin_users::identity::{
-    Description, Extent, MatchResult, Person, IdentityConflict, Resemblances, Rows, InheritedData, WithoutRow, compare,
+    Description, Extent, IdentityConflict, InheritedData, MatchResult, Person, Resemblances, Rows, WithoutRow, compare,
 };
 use lyncpin_users::routes::import::is_same_line;
 use lyncpin_users::source_rows::{self, SourceRow};
@@ -131,7 +131,10 @@ fn yielding_person(
     let person = Person {
         address: address.clone(),
         description: describe(entries),
-        inherited_data: draft.records.get(&address).map_or(InheritedData::Nothing, |record| context.page_users.get(record)),
+        inherited_data: draft
+            .records
+            .get(&address)
+            .map_or(InheritedData::Nothing, |record| context.page_users.get(record)),
         without_row: WithoutRow::Stays,
         colleagues: registered.map(|registered| draft.colleagues_of(registered)).unwrap_or_default(),
         conflict_kind: context.conflict_kinds.get(&address).copied(),
@@ -141,7 +144,8 @@ fn yielding_person(
 
     let at_address = |rows: &[SourceRow]| Description { address: Some(address.clone()), ..describe(rows) };
     let is_identified = at_address(entries).shared_key(&at_address(rows)).is_some();
-    let had_other_source = registered.map(|registered| registered.marks.domain.is_some() || registered.marks.in_file.is_some());
+    let had_other_source =
+        registered.map(|registered| registered.marks.domain.is_some() || registered.marks.in_file.is_some());
     // An unmarked entry that differs is an exception, unless the other source has come later.
     let is_unmarked = entries.iter().any(|entry| entry.is_exception.is_none());
     let is_copy = is_identified && entries.iter().all(|entry| has_phone_of(rows, entry));

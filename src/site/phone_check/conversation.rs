@@ -12,7 +12,7 @@ use lyncpin_cti::{Driver, LinkFailed, RequestId, dmcc, driver};
 use lyncpin_node::actor::link::LinkActor;
 use lyncpin_node::actor::link::connector::link_connector;
 use lyncpin_node::actor::messages::{Bind, FromLink, Invoke, PHONE_TEST, Recovered, Unbind};
-use lyncpin_node::actor::node::link_status::{QueryStatus, DrainLink};
+use lyncpin_node::actor::node::link_status::{DrainLink, QueryStatus};
 use lyncpin_node::actor::node::links::LinkMail;
 use lyncpin_proto::config::{Cti, PhoneSystem, Secret};
 use lyncpin_proto::csta::{Event, Failure, Features, MonitorObject, Outcome, Service};

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_admin::{Done, ApiError, Trouble};
+use lyncpin_admin::{ApiError, Done, Trouble};
 use lyncpin_cti::asterisk::{AsteriskDriver, ListOf};
 use lyncpin_node::actor::node::links::LinkMail;
 use lyncpin_node::runtime::spawn_blocking;
@@ -201,7 +201,8 @@ async fn place_call(link: Cti, running: Option<Arc<LinkMail>>, phone: String, ca
         // As a client does: some phone systems accept commands only for a monitored phone.
         match conversation.monitor(&phone).await {
             // The other node has the only monitor.
-            Err(conversation::ServiceError::Refused(failure)) if failure == Failure::object_monitor_limit_exceeded() => {}
+            Err(conversation::ServiceError::Refused(failure))
+                if failure == Failure::object_monitor_limit_exceeded() => {}
             Err(error) => return Err(error.trouble(&phone)),
             Ok(_) => {}
         }

@@ -78,7 +78,12 @@ impl Handler<FromLink> for Query {
                 let session = self.id.clone();
                 let deadline_ms = ANSWER_TIMEOUT.as_millis() as u64;
                 // Err: the link's mailbox is full, and the query times out.
-                let _ = self.link_handle.invoke.try_send(Invoke { session, request_id: RequestId(0), service, deadline_ms });
+                let _ = self.link_handle.invoke.try_send(Invoke {
+                    session,
+                    request_id: RequestId(0),
+                    service,
+                    deadline_ms,
+                });
                 let _ = self.link_handle.recovered.try_send(Recovered { session: self.id.clone() });
             }
             FromLink::Completed { result: Ok(outcome), .. } => {

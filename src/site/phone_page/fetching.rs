@@ -71,7 +71,9 @@ impl PhonePage {
         }
         match chosen.phone {
             Presence::InCall => {}
-            _ if desks.iter().any(|desk| desk.phone == Presence::InCall) => return Err(PhoneErrorCode::InCallElsewhere),
+            _ if desks.iter().any(|desk| desk.phone == Presence::InCall) => {
+                return Err(PhoneErrorCode::InCallElsewhere);
+            }
             presence if presence < Presence::Unknown && !chosen.is_own => return Err(PhoneErrorCode::CallerOutOfReach),
             _ => {}
         }

@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use lyncpin_node::actor::personal_phone::key;
 use lyncpin_proto::machine::access::AccountStatus;
 use lyncpin_proto::machine::api_token::{ApiToken, TokenOwner, Tokens};
-use lyncpin_proto::machine::personal_phone::{UserProfile, PhoneAccount, PhoneSignIn};
+use lyncpin_proto::machine::personal_phone::{PhoneAccount, PhoneSignIn, UserProfile};
 use lyncpin_users::active_directory::{DomainAccount, Person};
 use tracing::{info, warn};
 

@@ -42,7 +42,7 @@ use std::time::Duration;
 use futures_util::future::BoxFuture;
 use lyncpin_admin::Refusal::PhonePageOff;
 use lyncpin_admin::feature::{Context, Feature};
-use lyncpin_admin::{Backend, ApiError};
+use lyncpin_admin::{ApiError, Backend};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::personal_phone::{choice, follow_choices, key};
 use lyncpin_node::actor::worker_threads::WorkerThreads;
@@ -355,11 +355,7 @@ impl PhonePage {
     }
 
     /// Calls `change` again if another node has changed the record meanwhile.
-    pub async fn change_record(
-        &self,
-        user: &str,
-        change: impl Fn(&mut UserProfile) + Sync,
-    ) -> Result<(), PhoneError> {
+    pub async fn change_record(&self, user: &str, change: impl Fn(&mut UserProfile) + Sync) -> Result<(), PhoneError> {
         let change = |profile: &mut UserProfile| {
             change(profile);
             Ok(())

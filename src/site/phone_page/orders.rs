@@ -19,7 +19,7 @@ use super::after_answer::send_pin;
 use super::client::PhoneClient;
 use super::home::Location;
 use super::peer::{PeerError, Request};
-use super::phone_order::{NodeTime, PhoneCommandError, PhoneAction, CommandRequest};
+use super::phone_order::{CommandRequest, NodeTime, PhoneAction, PhoneCommandError};
 use super::phone_view::PhoneCommand;
 use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode};
 
@@ -41,7 +41,11 @@ pub(super) fn checked(text: &str) -> Result<&str, PhoneError> {
 
 impl PhonePage {
     /// Carries out a command that this node has received.
-    pub(super) async fn submit_anywhere(&self, user: &str, mut request: CommandRequest) -> Result<Done, PhoneCommandError> {
+    pub(super) async fn submit_anywhere(
+        &self,
+        user: &str,
+        mut request: CommandRequest,
+    ) -> Result<Done, PhoneCommandError> {
         if request.deadline.is_some() {
             return self.submit_at_home(user, request).await;
         }
@@ -117,8 +121,9 @@ impl PhonePage {
                 .await
                 .map(|_| Done::new("done")),
         };
-        let recording =
-            async || carrying_out().await.inspect_err(|error: &PhoneCommandError| record_failure(&error.clone().into()));
+        let recording = async || {
+            carrying_out().await.inspect_err(|error: &PhoneCommandError| record_failure(&error.clone().into()))
+        };
         client.result_of(id.as_deref()).get_or_init(recording).await.clone()
     }
 
@@ -142,8 +147,10 @@ impl PhonePage {
             }
             PhoneCommand::RemoveFavourite { number } => {
                 let sip = self.names.to_sip(number).await;
-                self.change_record(user, |profile| profile.favourites.retain(|one| one != number.trim() && *one != sip))
-                    .await?;
+                self.change_record(user, |profile| {
+                    profile.favourites.retain(|one| one != number.trim() && *one != sip)
+                })
+                .await?;
             }
             PhoneCommand::Refresh => client.refresh.notify_one(),
             _ => {

@@ -25,7 +25,10 @@ impl PhonePage {
             return Err(PhoneErrorCode::NameTooLong.refused());
         }
         let change = |profile: &mut UserProfile| {
-            profile.name_number(number, name.trim()).then_some(()).ok_or_else(|| PhoneErrorCode::TooManyContacts.refused())
+            profile
+                .name_number(number, name.trim())
+                .then_some(())
+                .ok_or_else(|| PhoneErrorCode::TooManyContacts.refused())
         };
         self.edit_record(user, &change).await
     }

@@ -68,7 +68,9 @@ pub async fn answer(phones: Option<Arc<PhonePage>>, request: Box<RawValue>) -> E
             Request::Changes { since, may_wait } => encoded(phones.changes(since, may_wait).await),
             Request::Views { users } => encoded(Ok(phones.views(&users))),
             Request::TakeForLync { phone } => encoded(Ok(shared_phone::take_for_lync(&phones, phone).await)),
-            Request::Command { user, request: command_request, .. } => encoded(Ok(phones.submit_here(&user, command_request).await)),
+            Request::Command { user, request: command_request, .. } => {
+                encoded(Ok(phones.submit_here(&user, command_request).await))
+            }
         }
     });
     answering.await?

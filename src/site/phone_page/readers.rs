@@ -18,7 +18,7 @@ use lyncpin_proto::config::{CallRecords, Config, WatchedPhones};
 use lyncpin_proto::machine::access::PersonStatus;
 use lyncpin_proto::machine::api_token::TokenScope;
 use lyncpin_proto::machine::directory::UserIndex;
-use lyncpin_proto::machine::personal_phone::{UserProfile, PhoneAccount, PhoneSignIn};
+use lyncpin_proto::machine::personal_phone::{PhoneAccount, PhoneSignIn, UserProfile};
 use lyncpin_users::active_directory::DomainAccountStatus;
 use tokio::time::Instant;
 
@@ -153,8 +153,9 @@ impl PhonePage {
         review: &Review,
     ) -> Result<(), PhoneError> {
         let Some(id) = profile.domain_owner() else { return Ok(()) };
-        let is_disabled =
-            review.person(id).is_some_and(|person| matches!(person.status, DomainAccountStatus::Disabled | DomainAccountStatus::Expired));
+        let is_disabled = review.person(id).is_some_and(|person| {
+            matches!(person.status, DomainAccountStatus::Disabled | DomainAccountStatus::Expired)
+        });
         let is_its = |account: &PhoneAccount| account.domain() == Some(id) || *account == PhoneAccount::Provider;
         if !is_disabled || !profile.accounts_used_since(0).any(is_its) {
             return Ok(());

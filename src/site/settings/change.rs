@@ -178,7 +178,8 @@ fn diagnostics_of(merged: &Merged, check: fn(Checked) -> Vec<Diagnostic>) -> Vec
     let is_stored = |key: &str| {
         SECTIONS.iter().any(|name| is_within(key, name)) && !in_file.iter().any(|name| is_within(key, name))
     };
-    let prevents_start = |diagnostic: &Diagnostic| diagnostic.is_fault() && merged.checked.diagnostics.contains(diagnostic);
+    let prevents_start =
+        |diagnostic: &Diagnostic| diagnostic.is_fault() && merged.checked.diagnostics.contains(diagnostic);
     let found = check(Checked { config, ..merged.checked.clone() }).into_iter();
     let relevant = |diagnostic: Diagnostic| {
         let is_fatal = prevents_start(&diagnostic);

@@ -9,7 +9,9 @@ use std::sync::Arc;
 use lyncpin_admin::ApiError;
 use lyncpin_proto::alert::AlertKind;
 use lyncpin_proto::config::site::Merged;
-use lyncpin_proto::config::{Config, Cti, ListenAddress, Network, PeerName, PhonePage, Diagnostic, Security, Sip, files};
+use lyncpin_proto::config::{
+    Config, Cti, Diagnostic, ListenAddress, Network, PeerName, PhonePage, Security, Sip, files,
+};
 use lyncpin_proto::machine::user_list::Source;
 
 use super::peers::Report;
@@ -49,7 +51,12 @@ impl Settings {
         Some(fault("pair_address.ip", reason.to_string()))
     }
 
-    async fn links_fault(&self, old: &Config, new: &Config, links_up: &[String]) -> Result<Option<Diagnostic>, ApiError> {
+    async fn links_fault(
+        &self,
+        old: &Config,
+        new: &Config,
+        links_up: &[String],
+    ) -> Result<Option<Diagnostic>, ApiError> {
         if links_up.is_empty() || old.cti == new.cti {
             return Ok(None);
         }

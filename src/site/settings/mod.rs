@@ -25,8 +25,8 @@ pub mod view;
 
 use std::sync::Arc;
 
-use lyncpin_admin::Backend;
 use lyncpin_admin::ApiError;
+use lyncpin_admin::Backend;
 use lyncpin_admin::feature::{Context, Feature};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::runtime::spawn_blocking;

@@ -1,7 +1,7 @@
 //! An account of the provider, and how it is found in Active Directory.
 
 use lyncpin_proto::config::sign_on::SignOn;
-use lyncpin_users::active_directory::{DomainAccounts, NameKind, Person, DomainAccountStatus};
+use lyncpin_users::active_directory::{DomainAccountStatus, DomainAccounts, NameKind, Person};
 
 use super::error::SignOnError;
 use crate::accounts::page_refusal::PageRefusal;

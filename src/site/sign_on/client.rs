@@ -193,7 +193,8 @@ impl Client {
     pub async fn redeem(&self, code: &str, pending: &Pending, page: &str, needed: &str) -> Result<Claims, SignOnError> {
         let discovery = self.discovery().await?;
         let tokens = self.request_token(&discovery, &self.secret().await?, code_form(code, pending, page)).await?;
-        let token = tokens["id_token"].as_str().ok_or(SignOnError::Malformed { resource: "answer with the ID token" })?;
+        let token =
+            tokens["id_token"].as_str().ok_or(SignOnError::Malformed { resource: "answer with the ID token" })?;
         let nonce = pending.nonce();
         let expected = Expected { issuer: self.issuer.as_str(), client_id: self.client_id(), nonce: &nonce };
         let mut claims = match id_token::verify(token, &discovery.keys, &expected) {

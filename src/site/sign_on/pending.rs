@@ -6,7 +6,7 @@
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use lyncpin_admin::auth::identity::random_text;
-use lyncpin_admin::{Failure, ApiError};
+use lyncpin_admin::{ApiError, Failure};
 use lyncpin_node::clock::now_ms;
 use ring::digest::{SHA256, digest};
 

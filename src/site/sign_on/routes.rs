@@ -9,7 +9,7 @@ use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::{Access, RouteTable};
-use lyncpin_admin::{Backend, Failure, ApiError};
+use lyncpin_admin::{ApiError, Backend, Failure};
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::logging::AUDIT;
 use tracing::info;

@@ -21,7 +21,7 @@ use std::time::Duration;
 
 use lyncpin_admin::feature::peers::{AdminRequest, RestartLockRequest, request_one};
 use lyncpin_admin::feature::{Context, Feature};
-use lyncpin_admin::{Backend, Done, NodeCommand, ApiError};
+use lyncpin_admin::{ApiError, Backend, Done, NodeCommand};
 use lyncpin_node::clock::{now_ms, utc};
 use lyncpin_node::history::{Entry, Kind};
 use lyncpin_node::runtime::polls;
@@ -95,7 +95,8 @@ impl StopLock {
             return Err(ApiError::Failed(cut.message));
         }
         let turn_s = if until_restart { UNTIL_RESTART_S } else { hold_s };
-        self.request(RestartLockRequest::Take { process: *THIS_PROCESS, hold_s: turn_s, drain_s: Some(hold_s) }).await?;
+        self.request(RestartLockRequest::Take { process: *THIS_PROCESS, hold_s: turn_s, drain_s: Some(hold_s) })
+            .await?;
         Ok(Done::new("this machine has the turn to stop"))
     }
 

@@ -96,7 +96,10 @@ fn read(store: &dyn FencedStore) -> Holders {
     Holders::from_record(lock.as_ref())
 }
 
-async fn edit(records: &Records, change: impl Fn(&mut Holders) -> Result<(), LockHeld>) -> Result<(), EditError<LockHeld>> {
+async fn edit(
+    records: &Records,
+    change: impl Fn(&mut Holders) -> Result<(), LockHeld>,
+) -> Result<(), EditError<LockHeld>> {
     let decide = |lock: Option<&RestartLock>| {
         let before = Holders::from_record(lock);
         let mut holders = before.clone();

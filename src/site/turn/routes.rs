@@ -7,7 +7,7 @@ use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
 use lyncpin_admin::view::role::Role;
-use lyncpin_admin::{Done, ApiError};
+use lyncpin_admin::{ApiError, Done};
 use serde::Deserialize;
 use utoipa::ToSchema;
 use utoipa_axum::routes;

@@ -38,7 +38,8 @@ impl Setup {
             invite.to_mut().body.clear();
         }
         if self.requested_uri.contains('?')
-            && let Some((uri, named_by)) = Uri::parse(&self.requested_uri).ok().zip(settings.trunk.peer(&self.called_as.0))
+            && let Some((uri, named_by)) =
+                Uri::parse(&self.requested_uri).ok().zip(settings.trunk.peer(&self.called_as.0))
         {
             header::add_embedded(&uri, named_by, invite.to_mut());
         }

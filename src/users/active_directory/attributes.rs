@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use lyncpin_proto::config::{Config, LastGood, Diagnostic, SAVE_AS_UTF8, decode_settings, files};
+use lyncpin_proto::config::{Config, Diagnostic, LastGood, SAVE_AS_UTF8, decode_settings, files};
 use lyncpin_proto::machine::user_list::{PERSON_CHARS_MAX, Person};
 
 use super::entry::Entry;

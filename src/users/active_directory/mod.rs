@@ -22,7 +22,7 @@ use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 
 use futures_util::FutureExt;
-use lyncpin_proto::config::{Config, LastGood, LdapAddress, Diagnostic};
+use lyncpin_proto::config::{Config, Diagnostic, LastGood, LdapAddress};
 use lyncpin_proto::machine::dial_plan::DialPlan;
 use lyncpin_proto::machine::phone_book::Contact;
 use lyncpin_proto::machine::user_list::ListedUser;
@@ -36,7 +36,7 @@ pub(crate) use self::gap::Gap;
 pub use self::left_out::{LeftOutAccounts, by_reason};
 use self::reader::Reader;
 pub use self::reader::Survey;
-pub use self::sign_in::{DomainAccount, DomainAccounts, NameKind, NotSignedIn, Person, Refusal, DomainAccountStatus};
+pub use self::sign_in::{DomainAccount, DomainAccountStatus, DomainAccounts, NameKind, NotSignedIn, Person, Refusal};
 
 /// The users in Active Directory, as they were last read. Call [`read`](Self::read) every `poll_s`.
 pub struct ActiveDirectory(Reader<Connection>);

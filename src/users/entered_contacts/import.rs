@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use lyncpin_node::memory_limit::{FILE_CONTACT, ListSize, Room};
-use lyncpin_proto::config::{Config, Encoding, Diagnostic};
+use lyncpin_proto::config::{Config, Diagnostic, Encoding};
 use lyncpin_proto::machine::phone_book::{Contact, name_key, uri_of_number};
 use serde::Deserialize;
 use utoipa::IntoParams;
@@ -85,14 +85,16 @@ impl ContactChanges {
             diagnostics.insert(0, diagnostic.allowed(format!("the import would leave {after} of {before} contacts")));
         }
         if view.users == 0 && diagnostics.is_empty() {
-            diagnostics
-                .push(Diagnostic::fault("empty", "file").allowed("the file has no contact").remedy("choose another one"));
+            diagnostics.push(
+                Diagnostic::fault("empty", "file").allowed("the file has no contact").remedy("choose another one"),
+            );
         }
         if diagnostics.len() > SHOWN_MAX {
             let further = format!("at least {} further problems are not listed", diagnostics.len() - SHOWN_MAX);
             diagnostics.truncate(SHOWN_MAX);
-            diagnostics
-                .push(Diagnostic::warning("more", "file").allowed(further).remedy("correct these, and import it again"));
+            diagnostics.push(
+                Diagnostic::warning("more", "file").allowed(further).remedy("correct these, and import it again"),
+            );
         }
         view.problems = diagnostics.iter().map(RowProblemView::from_diagnostic).collect();
 

@@ -12,7 +12,7 @@ use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
-use lyncpin_admin::{Done, ApiError, Role};
+use lyncpin_admin::{ApiError, Done, Role};
 use lyncpin_node::store::kinds::MANUAL_CONTACTS;
 use serde::Deserialize;
 use utoipa::IntoParams;

@@ -1,6 +1,6 @@
 //! The encoding of a list of users or contacts, and the remedies if it is not stated.
 
-use lyncpin_proto::config::{Encoding, NotText, Diagnostic, USUAL_ENCODINGS};
+use lyncpin_proto::config::{Diagnostic, Encoding, NotText, USUAL_ENCODINGS};
 
 /// The rule of a list that cannot be decoded, and the parameter of an import that states its encoding.
 const ENCODING: &str = "encoding";

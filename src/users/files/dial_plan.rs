@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use lyncpin_proto::config::{Config, DIAL_RULES_MAX, LastGood, Diagnostic, SAVE_AS_UTF8, decode_settings, files};
+use lyncpin_proto::config::{Config, DIAL_RULES_MAX, Diagnostic, LastGood, SAVE_AS_UTF8, decode_settings, files};
 use lyncpin_proto::machine::dial_plan::{DialPlan, Rule, has_prefix_for_each_carrier};
 
 use super::load::DIAGNOSTICS_MAX;

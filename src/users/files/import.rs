@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
-use lyncpin_proto::config::{Encoding, Diagnostic, sort};
+use lyncpin_proto::config::{Diagnostic, Encoding, sort};
 use lyncpin_proto::machine::dial_plan::DialPlan;
 use lyncpin_proto::machine::directory::{Appearance, user_hash};
 use lyncpin_proto::machine::transaction::fingerprint;
@@ -16,7 +16,7 @@ use super::completion::{complete_line, is_generated, unused_address};
 use super::csv;
 use super::decoding::Decoding;
 use super::import_columns::{ColumnChoice, ImportTable};
-use super::load::{FAULTS_MAX, DIAGNOSTICS_MAX, from_bytes, too_many_faults, whole};
+use super::load::{DIAGNOSTICS_MAX, FAULTS_MAX, from_bytes, too_many_faults, whole};
 use super::row::{Absent, Place, Row};
 use super::skipped::{Skipped, mark_nameless};
 use super::spreadsheet::is_error_value;

@@ -5,8 +5,8 @@ use std::path::Path;
 use std::sync::Arc;
 
 use lyncpin_node::memory_limit::{FILE_USER, ListSize, NoRoom, Room};
-use lyncpin_proto::config::{Config, Lines, NotText, Diagnostic, SAVE_AS_UTF8, Severity, decode, files, sort};
-use lyncpin_proto::machine::directory::{UserIndex, EntryFault, Fault};
+use lyncpin_proto::config::{Config, Diagnostic, Lines, NotText, SAVE_AS_UTF8, Severity, decode, files, sort};
+use lyncpin_proto::machine::directory::{EntryFault, Fault, UserIndex};
 use lyncpin_proto::machine::user_list::People;
 
 use super::decoding::Decoding;
@@ -116,7 +116,9 @@ pub(super) fn load_within(
         return Err(shortened(faults));
     }
 
-    warnings.extend(skipped.diagnostics().into_iter().map(|diagnostic| Diagnostic { severity: Severity::Warning, ..diagnostic }));
+    warnings.extend(
+        skipped.diagnostics().into_iter().map(|diagnostic| Diagnostic { severity: Severity::Warning, ..diagnostic }),
+    );
     warnings.extend(shared_stations(&user_list, &rows));
     warnings.extend(systems(config, &user_list, &rows));
     warnings.extend(rows.iter().filter_map(Row::damage).take(DIAGNOSTICS_MAX));

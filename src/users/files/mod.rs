@@ -59,7 +59,7 @@ pub(crate) use import::import_rows;
 pub use import::{Import, ImportRules, ImportedRow, faults_of, import};
 pub(crate) use import_columns::ColumnChoice;
 pub(crate) use load::unlinked_system;
-pub use load::{Loaded, DIAGNOSTICS_MAX, load, load_after};
+pub use load::{DIAGNOSTICS_MAX, Loaded, load, load_after};
 pub(crate) use loss::{Loss, USERS_LOST};
 pub use lyncpin_node::memory_limit::MemoryLimit;
 pub use lyncpin_proto::machine::directory::{Appearance, AppearanceRef, UserIndex};
@@ -71,6 +71,6 @@ pub use row::Absent;
 pub(crate) use skipped::{CUT_OFF, word_for_phone};
 pub(crate) use table::folded;
 pub use table::{Column, Table};
-pub use watch::{UsersFileWatch, NO_COPY, Reload, UsersList};
+pub use watch::{NO_COPY, Reload, UsersFileWatch, UsersList};
 
 pub(crate) use self::spreadsheet::{guarded, guarded_in_workbook, visible};

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use lyncpin_proto::config::{Lines, Diagnostic, Severity, UserEntry};
+use lyncpin_proto::config::{Diagnostic, Lines, Severity, UserEntry};
 use lyncpin_proto::machine::directory::{Appearance, Fault, user_hash};
 use lyncpin_proto::machine::tel::Tel;
 use lyncpin_proto::machine::user_list::Person;
@@ -311,7 +311,8 @@ impl Row {
 
         let value = if field == "sip" { self.field(field) } else { text };
         let diagnostic = Diagnostic::warning("letters_lost", "").value(format!("{value:?}"));
-        let diagnostic = diagnostic.allowed("letters such as ö were lost, because the file was saved in the wrong encoding");
+        let diagnostic =
+            diagnostic.allowed("letters such as ö were lost, because the file was saved in the wrong encoding");
         let hint = "export it again as UTF-8 (PowerShell: Export-Csv -Encoding UTF8; Excel: \"CSV UTF-8\")";
         Some(self.locate(diagnostic.remedy(hint), Some(field)))
     }

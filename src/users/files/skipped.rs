@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use lyncpin_proto::config::{Diagnostic, Severity};
-use lyncpin_proto::machine::directory::{Appearance, UserIndex, EntryFault, Fault, user_hash};
+use lyncpin_proto::machine::directory::{Appearance, EntryFault, Fault, UserIndex, user_hash};
 use lyncpin_proto::text::plural::counted;
 
 use super::columns::{HAS_LEFT, LEFT_ON, MAIL};
@@ -45,7 +45,8 @@ impl Skipped {
             let is_at_end = row.open_cell.is_some_and(|cell| reason.column.is_none_or(|column| column == cell));
             // No part of a valid row reads as `TBD`, or lacks only the name.
             if is_at_end && !["device", "name"].contains(&reason.key.as_str()) {
-                let fault = Diagnostic::fault(CUT_OFF, "").allowed("the file ends within a row, so people may be missing");
+                let fault =
+                    Diagnostic::fault(CUT_OFF, "").allowed("the file ends within a row, so people may be missing");
                 let remedy = "export it again; if it is complete, correct this row or end it with a line break";
                 skipped.cut_off = Some(row.locate(fault.remedy(remedy), None));
             }

@@ -24,7 +24,9 @@ fn imported(text: impl AsRef<[u8]>, choice: &str) -> Vec<String> {
         let (person, entry) = (row.user.person, row.user.appearance);
         [person.name, person.mail, entry.device, entry.partition.unwrap_or_default()].join("|")
     });
-    users.chain(diagnostics.iter().filter_map(|diagnostic| Some(format!("{} {}", diagnostic.line?, diagnostic.rule)))).collect()
+    users
+        .chain(diagnostics.iter().filter_map(|diagnostic| Some(format!("{} {}", diagnostic.line?, diagnostic.rule))))
+        .collect()
 }
 
 /// Reads a table that a configuration names both as its users file and as its contacts file.

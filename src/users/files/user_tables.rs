@@ -13,7 +13,12 @@ const PART_BYTES: usize = 16 * 1024;
 const PART_BYTES_MAX: usize = 256 * 1024;
 
 /// Returns the rows in order, or all faults. Stops after `rows_max` rows or `diagnostics_max` diagnostics.
-pub(super) fn read(text: &str, file: &Arc<str>, rows_max: usize, diagnostics_max: usize) -> (Vec<Row>, Vec<Diagnostic>) {
+pub(super) fn read(
+    text: &str,
+    file: &Arc<str>,
+    rows_max: usize,
+    diagnostics_max: usize,
+) -> (Vec<Row>, Vec<Diagnostic>) {
     let mut rows = Vec::new();
     let mut diagnostics = Vec::from_iter(too_many_lines(text));
     let mut rest = if diagnostics.is_empty() { text } else { "" };

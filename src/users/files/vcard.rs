@@ -5,7 +5,7 @@ use std::iter::{Peekable, Zip};
 use std::ops::RangeFrom;
 use std::str::Lines;
 
-use lyncpin_proto::config::{Encoding, NotText, Diagnostic, decode};
+use lyncpin_proto::config::{Diagnostic, Encoding, NotText, decode};
 
 use super::contacts::reader::{Entry, Number};
 use super::decoding::Decoding;

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant, SystemTime};
 
 use arc_swap::ArcSwap;
 use lyncpin_node::memory_limit::Room;
-use lyncpin_proto::config::{Config, LastGood, Lines, Diagnostic};
+use lyncpin_proto::config::{Config, Diagnostic, LastGood, Lines};
 use lyncpin_proto::machine::directory::UserIndex;
 use parking_lot::Mutex;
 
@@ -110,7 +110,9 @@ impl UsersFileWatch {
         let loaded = load_after(config, lines, &|| read_copy(&copies).unwrap_or_default(), read_leavers(&copies));
         let (users, leavers, mut reported) = match loaded {
             Ok(Loaded { users, leavers, warnings }) => (users, leavers, warnings),
-            Err(diagnostics) => (read_copy(&copies).ok_or_else(|| diagnostics.clone())?, read_leavers(&copies), diagnostics),
+            Err(diagnostics) => {
+                (read_copy(&copies).ok_or_else(|| diagnostics.clone())?, read_leavers(&copies), diagnostics)
+            }
         };
         let watch = Self::new(config, seen, users, leavers, &reported);
         let (watch, diagnostic) = watch.keeping(copies);
@@ -187,7 +189,9 @@ impl UsersFileWatch {
             digest: AtomicU64::new(copy::digest(users.user_index.iter())),
             current: ArcSwap::from_pointee(users),
             leavers: Mutex::new(leavers),
-            diagnostics: ArcSwap::from_pointee(reported.iter().filter(|diagnostic| diagnostic.is_fault()).cloned().collect()),
+            diagnostics: ArcSwap::from_pointee(
+                reported.iter().filter(|diagnostic| diagnostic.is_fault()).cloned().collect(),
+            ),
             skipped: Mutex::new(skipped_rows(reported)),
             copies: None,
             config: config.clone(),

@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use lyncpin_proto::machine::person_id::Address;
 
-use super::{Answer, Description, Key, Kind, IdentityConflict, Resemblances};
+use super::{Answer, Description, IdentityConflict, Key, Kind, Resemblances};
 
 /// Rows that a question offers.
 const CANDIDATES_MAX: usize = 8;
@@ -276,7 +276,8 @@ impl<'m> Matching<'m> {
             let person = &self.people[*at];
             let candidates = Vec::from_iter(conflict.candidates.iter().map(|(address, _)| self.by_address[address]));
             let is_displaced = self.by_address.get(&person.address).is_some_and(|own| !candidates.contains(own));
-            let stays_open = person.conflict_kind.is_some_and(|kind| kind == conflict.kind || !suggests_successor(conflict));
+            let stays_open =
+                person.conflict_kind.is_some_and(|kind| kind == conflict.kind || !suggests_successor(conflict));
             conflict.is_held_back = (stays_open || mass_change.contains(at)) && !is_displaced;
             if conflict.is_held_back {
                 for rows in &candidates {
@@ -307,7 +308,8 @@ impl<'m> Matching<'m> {
     /// Lets rows overwrite the entries at their address if nothing must be kept, so that Lync stays signed in.
     fn replace(&mut self) {
         for (at, person) in self.people.iter().enumerate() {
-            let keeps_nothing = person.inherited_data == InheritedData::Nothing || person.answer == Some(Answer::Successor);
+            let keeps_nothing =
+                person.inherited_data == InheritedData::Nothing || person.answer == Some(Answer::Successor);
             if keeps_nothing
                 && self.results[at] == MatchResult::Absent
                 && let [rows] = self.free_rows(at, |person, rows| person.address == rows.address)[..]
@@ -361,7 +363,8 @@ fn is_candidate(person: &Person, rows: &Rows) -> bool {
 }
 
 fn is_at_risk(person: &Person, conflict: &IdentityConflict) -> bool {
-    person.inherited_data == InheritedData::Access || (person.inherited_data == InheritedData::Calls && conflict.kind != Kind::Phone)
+    person.inherited_data == InheritedData::Access
+        || (person.inherited_data == InheritedData::Calls && conflict.kind != Kind::Phone)
 }
 
 fn suggests_successor(IdentityConflict { before, candidates, kind, .. }: &IdentityConflict) -> bool {

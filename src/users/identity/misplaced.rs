@@ -72,7 +72,8 @@ fn find(people: &[Person], rows: &[Rows]) -> BTreeSet<usize> {
     let is_at_colleague = |(person_index, at): &&(usize, usize)| {
         let now = &rows[*at].description;
         let mut others = similar_people.find(now).into_iter().map(|other| &people[other].description);
-        !people[*person_index].description.shares_mail(now) && others.any(|one| one.shares_mail(now) && one.shares_phone(now))
+        !people[*person_index].description.shares_mail(now)
+            && others.any(|one| one.shares_mail(now) && one.shares_phone(now))
     };
     let displaced = Vec::from_iter(doubtful.iter().filter(is_at_colleague).map(|(_, at)| *at));
     if displaced.len() > HANDFUL {
@@ -81,7 +82,9 @@ fn find(people: &[Person], rows: &[Rows]) -> BTreeSet<usize> {
 
     // In a column that has slipped, a leaver's id may stand in a newcomer's row.
     if !misplaced.is_empty() {
-        doubtful.retain(|(person_index, at)| people[*person_index].description.has_entirely_other_name(&rows[*at].description));
+        doubtful.retain(|(person_index, at)| {
+            people[*person_index].description.has_entirely_other_name(&rows[*at].description)
+        });
         misplaced.extend(doubtful.iter().map(|(_, at)| at));
     }
     misplaced

@@ -16,10 +16,10 @@ use std::collections::BTreeSet;
 
 use futures_util::future::BoxFuture;
 use lyncpin_admin::auth::identity::Identity;
-use lyncpin_admin::{Done, ApiError};
+use lyncpin_admin::{ApiError, Done};
 use lyncpin_proto::machine::person_id::Address;
 
-pub use self::comparison::{Comparison, Extent, MatchResult, Person, Rows, InheritedData, WithoutRow, compare};
+pub use self::comparison::{Comparison, Extent, InheritedData, MatchResult, Person, Rows, WithoutRow, compare};
 pub use self::description::{Description, Key, Resemblances};
 pub use self::kind::Kind;
 pub use self::misplaced::remove_misplaced_ids;

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::question::{clear_candidates, groups};
-use super::{Answer, Kind, IdentityConflict};
+use super::{Answer, IdentityConflict, Kind};
 
 /// Questions of one group in one response.
 const QUESTIONS_SHOWN_MAX: usize = 200;

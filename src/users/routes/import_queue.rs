@@ -71,7 +71,11 @@ impl IntoResponse for NotReceived {
 
 impl ImportQueue {
     /// Waits for earlier imports, then reads the file.
-    pub(crate) async fn receive(&self, request: Request, limits: &Users) -> Result<(Vec<u8>, ImportPermit), NotReceived> {
+    pub(crate) async fn receive(
+        &self,
+        request: Request,
+        limits: &Users,
+    ) -> Result<(Vec<u8>, ImportPermit), NotReceived> {
         let bytes_max = limits.file_bytes_max;
         let (head, mut body) = request.into_parts();
         // A client that has sent `Expect` waits with its file until the body is read.

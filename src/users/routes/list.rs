@@ -7,7 +7,7 @@ use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
 use lyncpin_admin::auth::identity::Identity;
-use lyncpin_admin::backend::{Backend, ApiError};
+use lyncpin_admin::backend::{ApiError, Backend};
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
 use lyncpin_admin::http::masking::{Search, is_hidden_id};
 use lyncpin_admin::http::response::{AuditTarget, ErrorBody, error_response};

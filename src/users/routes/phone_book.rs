@@ -16,7 +16,7 @@ use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::routes;
 
 use crate::feature::Users;
-use crate::phone_book_view::{PhoneBookColumn, DirectoryEntryView};
+use crate::phone_book_view::{DirectoryEntryView, PhoneBookColumn};
 
 /// Entries in one answer.
 const LIMIT_MAX: usize = 1_000;

@@ -4,7 +4,7 @@ use lyncpin_cti::Output;
 use lyncpin_proto::config::{Cti, PhoneSystem, Secret};
 use lyncpin_proto::csta::{ConnectionId, MonitorObject, Service};
 use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::link::{LinkRequest, InvokeId};
+use lyncpin_proto::machine::link::{InvokeId, LinkRequest};
 
 use super::deliveries;
 
@@ -37,7 +37,8 @@ pub fn conversation(data: &[u8]) {
             came.extend(driver.received(piece, NOW).ok()?);
         }
         let call = ConnectionId::new("lyncpin-0123-1", "5101");
-        for (invoke_id, service) in (10..).zip([Service::HoldCall { call: call.clone() }, Service::AnswerCall { call }]) {
+        for (invoke_id, service) in (10..).zip([Service::HoldCall { call: call.clone() }, Service::AnswerCall { call }])
+        {
             came.extend(driver.send(InvokeId(invoke_id), &service, NOW).expect("a link takes a service"));
         }
         for _ in 0..1_000 {

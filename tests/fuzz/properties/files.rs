@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 
 use lyncpin_presence::machine::rules::{self, Person};
 use lyncpin_presence::machine::{CentreStatus, LyncPresence};
-use lyncpin_proto::config::{self, Config, Lines, Diagnostic};
+use lyncpin_proto::config::{self, Config, Diagnostic, Lines};
 use lyncpin_proto::machine::dial_plan::DialPlan;
 use lyncpin_proto::machine::tel::{DIGITS_MAX, TEXT_BYTES_MAX, Tel};
 use lyncpin_proto::machine::written_number::{Pin, WrittenNumber};
@@ -94,7 +94,9 @@ pub fn config(data: &[u8]) {
     let Ok(text) = std::str::from_utf8(data) else { return };
     let checked = config::examine(text);
     let lines = text.lines().count() + 1;
-    assert!(checked.diagnostics.iter().all(|diagnostic| diagnostic.line.is_none_or(|line| (1..=lines).contains(&line))));
+    assert!(
+        checked.diagnostics.iter().all(|diagnostic| diagnostic.line.is_none_or(|line| (1..=lines).contains(&line)))
+    );
 }
 
 /// The rules of presence: they are refused with a reason, or give an answer for each person.

@@ -5,7 +5,7 @@ use lyncpin_cti::csta::frame::{self, FRAME_BYTES_MAX, Frame, FrameReader};
 use lyncpin_proto::config::{Cti, PhoneSystem, Secret};
 use lyncpin_proto::csta::Service;
 use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::link::{LinkRequest, InvokeId};
+use lyncpin_proto::machine::link::{InvokeId, LinkRequest};
 
 use super::deliveries;
 

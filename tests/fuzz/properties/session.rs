@@ -8,7 +8,7 @@ use lyncpin_cluster::{Limit, compression, envelope};
 use lyncpin_node::store::RecordBody;
 use lyncpin_proto::config::Config;
 use lyncpin_proto::csta::{Payload, decode};
-use lyncpin_proto::id::{Timestamp, SessionId};
+use lyncpin_proto::id::{SessionId, Timestamp};
 use lyncpin_proto::machine::dial_plan::DialPlan;
 use lyncpin_proto::machine::directory::{Appearance, UserIndex};
 use lyncpin_proto::machine::effect::Effect;
@@ -89,7 +89,8 @@ pub fn record(data: &[u8]) {
     session.resume(cx);
     for input in [Input::LinkUp { features: None }, Input::Tick, Input::Retire { why: Retire::Closed }] {
         session.deadline();
-        request_ids.extend(session.step(cx, input).into_iter().filter(|effect| matches!(effect, Effect::Invoke { .. })));
+        request_ids
+            .extend(session.step(cx, input).into_iter().filter(|effect| matches!(effect, Effect::Invoke { .. })));
     }
 }
 
@@ -115,7 +116,9 @@ pub fn steps(data: &[u8]) {
             },
             "O" if request_ids.is_empty() => continue,
             "O" => match payload() {
-                Some(Payload::Outcome(outcome)) => Input::Completed { request_id: request_ids.remove(0), result: Ok(outcome) },
+                Some(Payload::Outcome(outcome)) => {
+                    Input::Completed { request_id: request_ids.remove(0), result: Ok(outcome) }
+                }
                 _ => continue,
             },
             "T" => {

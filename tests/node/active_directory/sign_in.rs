@@ -9,7 +9,7 @@ use lyncpin::gateway::{self, Gateway};
 use lyncpin_admin::{AdminServer, Role, hash_of};
 use lyncpin_node::transport::library_tls;
 use lyncpin_proto::config::{Admin, Secret};
-use lyncpin_proto::machine::personal_phone::{Choice, UserProfile, PhoneAccount, PhoneSignIn};
+use lyncpin_proto::machine::personal_phone::{Choice, PhoneAccount, PhoneSignIn, UserProfile};
 use lyncpin_site::accounts::account_book::Account;
 use lyncpin_site::accounts::records::SiteAccounts;
 use lyncpin_site::phone_page::PhonePage;
@@ -130,7 +130,8 @@ fn people_sign_in_through_their_groups_and_local_accounts_also_while_the_domain_
         let server = AdminServer::start(&API, &config, backend, None).await.unwrap();
         let at = server.addresses()[0];
 
-        let is_listed = || gateway.node().session_config.load().user_index.appearance("sip:user8@contoso.test", None).is_ok();
+        let is_listed =
+            || gateway.node().session_config.load().user_index.appearance("sip:user8@contoso.test", None).is_ok();
         WAIT_FOR_DOMAIN.until("the users are read", is_listed).await;
         let (status, reply) = sign_in(at, "user7", PASSWORD).await;
         let expected = (200, &json!("user7@contoso.test"), &json!("operator"));

@@ -25,8 +25,9 @@ async fn start(lab: &Lab, phones: &Phones, host: &str) -> Pair {
 /// Waits until both nodes have exactly these users of the domain.
 async fn until_users(pair: &Pair, numbers: &[usize]) {
     for id in [1, 2] {
-        let read =
-            async || send_request(pair.admin_address(id), "", "GET", "/api/v1/users?like=contoso.test", Value::Null).await.1;
+        let read = async || {
+            send_request(pair.admin_address(id), "", "GET", "/api/v1/users?like=contoso.test", Value::Null).await.1
+        };
         let has_them = |list: &Value| {
             list["total"] == numbers.len()
                 && numbers.iter().all(|n| list.to_string().contains(&format!("sip:user{n}@")))

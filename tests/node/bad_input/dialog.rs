@@ -102,7 +102,11 @@ fn thousands_of_open_services_of_one_dialog_are_bounded() {
             let refused = answers.iter().filter(later).count();
             assert!(refused >= 1_900, "{refused} refused");
             let record = rig.record(&made.to_tag);
-            assert!(record.pending_commands.len() + record.waiting.len() <= 8, "{} open", record.pending_commands.len());
+            assert!(
+                record.pending_commands.len() + record.waiting.len() <= 8,
+                "{} open",
+                record.pending_commands.len()
+            );
             rig.pbx().control(Request::Heal { link: None }).await;
             made.cseq += 1;
             let bye = made.request("BYE", made.cseq, "BYE", "", "");

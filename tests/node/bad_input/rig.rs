@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use lyncpin::cli::serve::Serve;
 use lyncpin::gateway::{Gateway, Options, block_on};
-use lyncpin_admin::{Backend, Done, NodeCommand, ApiError};
+use lyncpin_admin::{ApiError, Backend, Done, NodeCommand};
 use lyncpin_lab::embedded;
 use lyncpin_lab::pbx::PbxLab;
 use lyncpin_node::client::{FrontEnd, FrontEndOptions, RccUser, UserOptions};

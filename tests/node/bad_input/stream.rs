@@ -63,7 +63,10 @@ fn an_oversized_body_is_refused_before_it_is_buffered() {
             let head = options("long", "Content-Length: 4294967295\r\n");
             assert_eq!(statuses(&one_shot(rig.address(), head, false).await), [400]);
             let mut raw = Raw::connect(rig.address()).await;
-            assert_eq!(raw.request(options("fits", &format!("Content-Length: 8192\r\n\r\n{:8190}", ""))).await, Some(200));
+            assert_eq!(
+                raw.request(options("fits", &format!("Content-Length: 8192\r\n\r\n{:8190}", ""))).await,
+                Some(200)
+            );
             let endless =
                 options("endless", "").trim_end().to_owned() + "\r\n" + &"X-Long: abcdefgh\r\n".repeat(60_000);
             assert_eq!(statuses(&one_shot(rig.address(), endless, false).await), [513]);

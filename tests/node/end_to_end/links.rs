@@ -72,7 +72,8 @@ pub(super) fn credentials(pbx: &mut PbxOptions) {
 
 /// How often an application session took this turn, according to the PBX.
 async fn turns(rig: &super::rig::Rig, wanted: SessionChange) -> usize {
-    let is_wanted = |description: &Occurrence| matches!(description, Occurrence::Session { change, .. } if *change == wanted);
+    let is_wanted =
+        |description: &Occurrence| matches!(description, Occurrence::Session { change, .. } if *change == wanted);
     rig.history().await.iter().filter(|entry| is_wanted(&entry.kind)).count()
 }
 

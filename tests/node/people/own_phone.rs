@@ -4,7 +4,7 @@ use lyncpin_lab::pbx::Request::{Hangup, Ring};
 use serde_json::{Value, json};
 
 use super::domain::Domain;
-use super::site::{PASSWORD, Site, WAIT_FOR_API, send_request, line};
+use super::site::{PASSWORD, Site, WAIT_FOR_API, line, send_request};
 use crate::support::voters::run;
 
 async fn until_user(site: &Site, token: &str, name: &str) {

@@ -100,7 +100,10 @@ fn a_new_password_in_the_domain_ends_the_sign_ins_at_both_pages() {
         let (site, phone, admin) = at_both_pages(&mut domain, "robbed", "").await;
         let create_token = async |sign_in: &str| {
             let request = json!({ "name": "CRM", "scope": "dial" });
-            send_request(site.page, sign_in, "POST", "phone/tokens", request).await.1["token"].as_str().unwrap().to_owned()
+            send_request(site.page, sign_in, "POST", "phone/tokens", request).await.1["token"]
+                .as_str()
+                .unwrap()
+                .to_owned()
         };
         let stolen = create_token(&phone).await;
         // 403: it is valid, but not for this route.

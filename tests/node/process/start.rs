@@ -62,7 +62,8 @@ fn a_node_that_has_served_starts_with_all_its_files_broken() {
         }
         node.restart();
         node.until_logged("listening for SIP");
-        for description in ["users_file", "contacts_file", "address_book_rules", "sip_certificate", "voter_certificate"] {
+        for description in ["users_file", "contacts_file", "address_book_rules", "sip_certificate", "voter_certificate"]
+        {
             node.until(description, || troubles(&node).iter().any(|reported| reported == description));
         }
     }

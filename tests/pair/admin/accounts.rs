@@ -166,7 +166,8 @@ async fn a_viewer_sees_numbers_masked_also_in_events_which_end_with_the_account(
         );
     }
     assert_eq!(numbers, 2, "an operator sees it in the session and beside the refusal");
-    let finds = |token: &str| send_request(at, token, "GET", "/api/v1/sessions?like=10103", Value::Null).1["total"] != 0;
+    let finds =
+        |token: &str| send_request(at, token, "GET", "/api/v1/sessions?like=10103", Value::Null).1["total"] != 0;
     assert_eq!([finds(TOKEN), finds(&token)], [true, false], "a search confirms no masked digit");
 
     let mut stream = TcpStream::connect(at).unwrap();

@@ -26,8 +26,9 @@ async fn dial(node: SocketAddr, token: &str, key: &str, user: &str, number: &str
 async fn until_valid(site: &Site, token: &str, is_valid: bool) {
     let expected = if is_valid { "403 token_scope" } else { "401 token_invalid" };
     for node in site.pages.values() {
-        let probe =
-            async || accept_if(coded(send_request(*node, token, "GET", OWN_TOKENS, Value::Null).await), |is| is == expected);
+        let probe = async || {
+            accept_if(coded(send_request(*node, token, "GET", OWN_TOKENS, Value::Null).await), |is| is == expected)
+        };
         WAIT.every_ms(50).until_async(expected, probe).await;
     }
 }
@@ -104,7 +105,8 @@ fn tokens_end_with_revocation_or_their_account_and_come_back_with_a_restore() {
 
         let (of_site, own) = (issue(&site, None, "events").await, issue(&site, Some(&zoe), "events").await);
         let dials = issue(&site, Some(&zoe), "dial").await;
-        let as_zoe = async |method: &str, path: &str, body: Value| send_request(site.page, &zoe, method, path, body).await;
+        let as_zoe =
+            async |method: &str, path: &str, body: Value| send_request(site.page, &zoe, method, path, body).await;
         for (name, expected) in [(" ", "409 token_name"), ("dial", "409 token_name_taken")] {
             assert_eq!(coded(as_zoe("POST", OWN_TOKENS, json!({ "name": name, "scope": "dial" })).await), expected);
         }

@@ -10,7 +10,7 @@ use std::time::Duration;
 use futures_util::future::BoxFuture;
 use lyncpin::gateway::api::API;
 use lyncpin_admin::{
-    AdminServer, AlertSource, Backend, CallView, ClusterView, Done, Figures, LinkView, NodeCommand, NodeView, ApiError,
+    AdminServer, AlertSource, ApiError, Backend, CallView, ClusterView, Done, Figures, LinkView, NodeCommand, NodeView,
     NotReady, Refusal, RefusalView, ServiceView, SessionView, TakeoverView,
 };
 use lyncpin_node::store::{Change, Claims, Command, MemoryStore, Records, Reply};

@@ -31,7 +31,7 @@ use std::time::Duration;
 use futures_util::future::BoxFuture;
 use lyncpin::gateway::api::API;
 use lyncpin_admin::{
-    AdminServer, AlertSource, Backend, ClusterView, Done, Figures, LinkView, NodeCommand, NodeView, ApiError, NotReady,
+    AdminServer, AlertSource, ApiError, Backend, ClusterView, Done, Figures, LinkView, NodeCommand, NodeView, NotReady,
     Refusal, RefusalView, SessionView, hash_of,
 };
 use lyncpin_proto::config::Admin;
@@ -212,7 +212,8 @@ async fn a_foreign_page_in_the_operators_browser_can_do_nothing() {
     }
     // A request by a foreign form or image lacks the header for which a browser must ask permission first.
     for method in ["POST /api/v1/drain", "DELETE /api/v1/drain", "POST /api/v1/restore", "DELETE /api/v1/voters/2"] {
-        let (status, body) = rig.request_with_token(&format!("{method} HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0"));
+        let (status, body) =
+            rig.request_with_token(&format!("{method} HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0"));
         assert!(status == 403 && body.contains("lyncpin-operator"), "{method}: {status} {body}");
     }
     assert_eq!(rig.executed(), 0);

@@ -67,7 +67,11 @@ async fn a_person_is_added_whole_or_not_at_all() {
 async fn refusals_of_the_phone_page_are_listed_without_the_typed_name() {
     let node = SingleNode::start("", "").await;
     let account = json!({ "name": "bob", "role": "user", "password": PASSWORD, "user": "bob@contoso.com" });
-    assert_reply(node.request("POST", "/api/v1/accounts", account).await, 200, "bob@contoso.com is not in the user list");
+    assert_reply(
+        node.request("POST", "/api/v1/accounts", account).await,
+        200,
+        "bob@contoso.com is not in the user list",
+    );
     for (name, password) in [("my-secret", "x"), ("bob", "x"), ("bob", "y"), ("bob", PASSWORD)] {
         send_request(node.page, "", "POST", PHONE_SIGN_IN, json!({ "name": name, "password": password })).await;
     }

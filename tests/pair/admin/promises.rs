@@ -15,8 +15,10 @@ async fn changes(node: &SingleNode, last: &str) -> Vec<String> {
         let entries = history["entries"].as_array().unwrap().iter().rev();
         entries.map(|entry| entry["says"].as_str().unwrap().to_owned()).collect::<Vec<_>>()
     };
-    until_async("the history has the last change", async || read().await.iter().any(|message| message.starts_with(last)))
-        .await;
+    until_async("the history has the last change", async || {
+        read().await.iter().any(|message| message.starts_with(last))
+    })
+    .await;
     read().await
 }
 
@@ -106,7 +108,8 @@ fn a_viewer_finds_no_whole_number_in_any_answer() {
         let token = token_of(node.admin, "/api/v1/sign-in", "desk").await;
         let numbers = ["5101", "5104", "5106", "5107", "0101", "0106", "0107"];
         for path in ["users", "users/sources", "directory", "history", "refusals", "sessions"] {
-            let (status, answer) = send_request(node.admin, &token, "GET", &format!("/api/v1/{path}"), Value::Null).await;
+            let (status, answer) =
+                send_request(node.admin, &token, "GET", &format!("/api/v1/{path}"), Value::Null).await;
             // Times are JSON numbers, which may contain any digits.
             let texts: String = answer.to_string().split('"').skip(1).step_by(2).collect::<Vec<_>>().join("\n");
             assert!(status == 200 && !numbers.iter().any(|number| texts.contains(number)), "{path}: {answer:#}");
@@ -154,7 +157,8 @@ fn no_answer_of_the_api_may_be_cached() {
 fn an_account_with_the_role_user_always_names_its_user() {
     run(async {
         let node = SingleNode::start("", "").await;
-        node.execute("POST", "/api/v1/accounts", json!({ "name": "desk", "role": "viewer", "password": PASSWORD })).await;
+        node.execute("POST", "/api/v1/accounts", json!({ "name": "desk", "role": "viewer", "password": PASSWORD }))
+            .await;
         node.add_account("alice", "user").await;
         for (name, change) in [("desk", json!({ "role": "user" })), ("alice", json!({ "user": "" }))] {
             let (status, reply) = node.request("PUT", &format!("/api/v1/accounts/{name}"), change).await;

@@ -25,7 +25,8 @@ async fn ctl(pair: &Pair, id: u32, description: &str) -> (i32, String) {
 }
 
 async fn until_ctl(pair: &Pair, id: u32, description: &str, status: i32, text: &str) -> String {
-    let probe = async || accept_if(ctl(pair, id, description).await, |found| found.0 == status && found.1.contains(text));
+    let probe =
+        async || accept_if(ctl(pair, id, description).await, |found| found.0 == status && found.1.contains(text));
     WAIT.every_ms(300).at_most_s(90).until_async(text, probe).await.1
 }
 

@@ -202,7 +202,11 @@ fn behind_haproxy_the_address_that_counts_is_the_one_behind_it() {
         // A temporary 503 is fine, too: only the address filter is tested here.
         assert!(send_request(haproxy.address, "127.0.0.1").await.starts_with("SIP/2.0 "));
         assert_eq!(send_request(haproxy.address, "127.0.0.9").await, "", "a stranger behind the balancer");
-        assert_eq!(send_request(pair.sip_address(1), "127.0.0.1").await, "", "the balancer's address without a PROXY header");
+        assert_eq!(
+            send_request(pair.sip_address(1), "127.0.0.1").await,
+            "",
+            "the balancer's address without a PROXY header"
+        );
         assert_eq!(send_request(pair.sip_address(1), "127.0.0.9").await, "", "a stranger in front of it");
     });
 }

@@ -93,7 +93,8 @@ impl<P: Proxy> Site<P> {
 
     /// An outside call rings at a user's phone.
     pub async fn ring(&self, user: usize) {
-        let reply = self.pair.pbx_request(Request::Ring { device: device(user), from: Some("+14165550199".into()) }).await;
+        let reply =
+            self.pair.pbx_request(Request::Ring { device: device(user), from: Some("+14165550199".into()) }).await;
         assert!(reply.is_ok(), "{reply:?}");
     }
 

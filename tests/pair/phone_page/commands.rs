@@ -25,7 +25,8 @@ fn calls_are_held_transferred_and_forwarded() {
             site.until(token, "the phone is ready", |phone| phone["status"] == "ready").await;
         }
         let command = async |token: &str, command: Value| {
-            let (status, reply) = send_request(site.page, token, "POST", "/api/v1/phone/command", command.clone()).await;
+            let (status, reply) =
+                send_request(site.page, token, "POST", "/api/v1/phone/command", command.clone()).await;
             assert_eq!(status, 200, "{command}: {reply}");
         };
         let until_call = async |token: &str, state: &str| {
@@ -94,8 +95,9 @@ fn no_user_controls_the_phone_of_another_person() {
         assert_eq!(missed["missed"][0]["number"], line("10003"));
 
         let choice = json!({ "line": line("10001"), "device": "10001" });
-        let choose =
-            async |token: &str| send_request(site.page, token, "PUT", "/api/v1/phone/appearance", choice.clone()).await.0;
+        let choose = async |token: &str| {
+            send_request(site.page, token, "PUT", "/api/v1/phone/appearance", choice.clone()).await.0
+        };
         assert_eq!((choose(&zoe).await, choose(&grace).await), (409, 200), "only one's own phones can be chosen");
         for (token, device) in [(&grace, "10001"), (&zoe, "10002")] {
             let phone = site.until(token, "the phone is ready", |phone| phone["status"] == "ready").await;

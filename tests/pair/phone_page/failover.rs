@@ -102,7 +102,11 @@ fn a_person_has_one_session_at_both_nodes_and_after_a_takeover() {
         let call = site.until_at(other, &zoe, talks).await["calls"][0]["id"].clone();
         for description in ["hold", "resume"] {
             let command = json!({ "do": description, "call": call });
-            assert_eq!(Sent::command(site.pages[&other], &zoe, "", &command).status().await, Some(200), "{description}");
+            assert_eq!(
+                Sent::command(site.pages[&other], &zoe, "", &command).status().await,
+                Some(200),
+                "{description}"
+            );
             site.until_at(other, &zoe, |phone| talks(phone) == (description == "resume")).await;
         }
 
@@ -116,8 +120,9 @@ fn a_person_has_one_session_at_both_nodes_and_after_a_takeover() {
 
         site.pbx_request(Request::Hangup { device: PHONE.into(), call: None }).await;
         let path = format!("/api/v1/history?kind=call&like={PHONE}");
-        let calls =
-            async || send_request(site.pair.admin_address(other), "", "GET", &path, Value::Null).await.1["entries"].clone();
+        let calls = async || {
+            send_request(site.pair.admin_address(other), "", "GET", &path, Value::Null).await.1["entries"].clone()
+        };
         until_async("the call is in the history", async || calls().await[0].is_object()).await;
         let calls = calls().await;
         assert!(calls[1].is_null() && calls[0]["says"].as_str().unwrap().contains("talked"), "{calls}");

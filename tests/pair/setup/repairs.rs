@@ -106,6 +106,9 @@ fn one_command_and_two_joins_restore_a_lost_pair() {
             .await;
         let password = welcome.split_whitespace().skip_while(|word| *word != "Password").nth(1);
         let credentials = json!({ "name": "admin", "password": password });
-        assert_eq!(send_request(SocketAddr::new(second.address, 8481), "", "POST", "/api/v1/sign-in", credentials).await.0, 200);
+        assert_eq!(
+            send_request(SocketAddr::new(second.address, 8481), "", "POST", "/api/v1/sign-in", credentials).await.0,
+            200
+        );
     });
 }

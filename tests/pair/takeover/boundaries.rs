@@ -13,7 +13,7 @@ use lyncpin_node::client::{RccUser, Violation, is_for_now};
 use lyncpin_proto::sip::Message;
 use tokio::time::Instant;
 
-use super::stages::{ACTS, Act, ClientOutcome, Fault, CrashPoint, Stage, asks, names};
+use super::stages::{ACTS, Act, ClientOutcome, CrashPoint, Fault, Stage, asks, names};
 use crate::support::lines::{Cue, Line, exchange};
 use crate::support::pair::{self, Beside, Pair, account, answers, device, until};
 use crate::support::retry::{insist, sign_in};

@@ -79,9 +79,8 @@ async fn until_standby_has_ended(pair: &Pair) {
     for id in [1, 2] {
         pair.until_status(id, |status| status["node"]["troubles"].to_string().contains("standby_ended")).await;
     }
-    let is_only_noted = |health: &Value| {
-        health["level"] == "ok" && health["says"].to_string().contains("ended the standby monitors")
-    };
+    let is_only_noted =
+        |health: &Value| health["level"] == "ok" && health["says"].to_string().contains("ended the standby monitors");
     pair.until_ctl(1, &["check"], is_only_noted).await;
     until_monitors(pair, 2, 0).await;
 }

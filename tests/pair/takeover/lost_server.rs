@@ -113,7 +113,8 @@ impl Site {
 
     async fn count(&self, is_meant: fn(&Service) -> bool) -> usize {
         let history = self.phones.history(0).await;
-        let is_counted = |description: &Occurrence| matches!(description, Occurrence::Service { service, .. } if is_meant(service));
+        let is_counted =
+            |description: &Occurrence| matches!(description, Occurrence::Service { service, .. } if is_meant(service));
         history.iter().filter(|entry| is_counted(&entry.kind)).count()
     }
 }

@@ -194,7 +194,8 @@ fn a_cut_between_the_other_machines_counts_before_the_status_shows_it() {
         // While node1 leads, the others keep their leases without each other.
         pair.execute(2, "switchover").await;
         pair.cut_between(2, 3);
-        let (status, answer) = send_request(pair.admin_address(1), "", "POST", "/api/v1/turn", json!({ "hold_s": 60 })).await;
+        let (status, answer) =
+            send_request(pair.admin_address(1), "", "POST", "/api/v1/turn", json!({ "hold_s": 60 })).await;
         assert_eq!(status, 503, "{answer}");
         is_refused(&pair, 1, "from node2 to the witness").await;
     });

@@ -143,7 +143,8 @@ impl Stage {
             }
         };
         if self.act == Act::Answer {
-            pair.pbx_request(Request::Ring { device: device(self.n), from: Some(format!("+1416555{:04}", self.n)) }).await;
+            pair.pbx_request(Request::Ring { device: device(self.n), from: Some(format!("+1416555{:04}", self.n)) })
+                .await;
             self.calls.push(self.rings().await);
         }
         let has_call =

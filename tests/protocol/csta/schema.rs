@@ -13,7 +13,7 @@ use lyncpin_proto::csta::{
     ConnectionId, DeviceRef, ED3, Event, EventBody, Outcome, Payload, RedirectionRef, Service, encode,
 };
 use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::link::{LinkRequest, InvokeId};
+use lyncpin_proto::machine::link::{InvokeId, LinkRequest};
 use proptest::prelude::*;
 use quick_xml::Reader;
 use quick_xml::events::Event as Markup;

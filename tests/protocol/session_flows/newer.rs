@@ -7,7 +7,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use lyncpin_node::store::{Claims, MemoryStore, RecordBody, Records};
 use lyncpin_proto::csta::Outcome;
-use lyncpin_proto::id::{Timestamp, SessionId};
+use lyncpin_proto::id::{SessionId, Timestamp};
 use lyncpin_proto::machine::effect::Effect;
 use lyncpin_proto::machine::input::{FlowId, Input};
 use lyncpin_proto::machine::session::{Context, Session, Waiting};

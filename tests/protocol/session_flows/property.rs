@@ -8,7 +8,7 @@ use lyncpin_proto::csta::{
     CallInSnapshot, ConnectionId, ConnectionListItem, DeviceRef, Event, EventBody, Failure, LocalState, Outcome,
     PartyInSnapshot, Service,
 };
-use lyncpin_proto::id::{Timestamp, SessionId};
+use lyncpin_proto::id::{SessionId, Timestamp};
 use lyncpin_proto::machine::effect::Effect;
 use lyncpin_proto::machine::input::{FlowId, Input};
 use lyncpin_proto::machine::outbox::Lane;
@@ -485,7 +485,12 @@ impl World {
                 }
                 Effect::Invoke { request_id, service, .. } => {
                     if service.changes_world() {
-                        let asked = self.session.pending_commands.iter().find(|asked| asked.request_id == request_id).expect("recorded first");
+                        let asked = self
+                            .session
+                            .pending_commands
+                            .iter()
+                            .find(|asked| asked.request_id == request_id)
+                            .expect("recorded first");
                         assert!(self.commands.insert(asked.open.vias[0].clone()), "asked twice: {service:?}");
                     }
                     self.open.push((request_id, service));

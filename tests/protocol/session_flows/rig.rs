@@ -10,7 +10,7 @@ use lyncpin_proto::csta::{
     CallInSnapshot, ConnectionId, DeviceRef, Event, EventBody, Features, LocalState, Outcome, PartyInSnapshot, Payload,
     decode, encode,
 };
-use lyncpin_proto::id::{Timestamp, SessionId};
+use lyncpin_proto::id::{SessionId, Timestamp};
 use lyncpin_proto::machine::directory::{Appearance, UserIndex};
 use lyncpin_proto::machine::effect::{Effect, Note};
 use lyncpin_proto::machine::input::{FlowId, Input, Retire};
@@ -271,7 +271,9 @@ impl Rig {
         match name {
             "keepalive_s" => self.session_config.keepalive_s = number(),
             "cseq_tolerant" => self.session_config.cseq_tolerant = value == "true",
-            "directory" => self.session_config.user_index = Arc::new(UserIndex::new([]).expect("an empty directory is valid")),
+            "directory" => {
+                self.session_config.user_index = Arc::new(UserIndex::new([]).expect("an empty directory is valid"))
+            }
             "chosen_device" => {
                 let bob = Appearance::new("sip:bob@contoso.com", "tel:+14255550202", value);
                 let alice = Appearance::new("sip:alice@contoso.com", LINE, "5101");

@@ -110,7 +110,12 @@ pub fn settings(more: &str) -> Settings {
         switches: Vec::new(),
         user_index: Arc::new(user_index),
     };
-    Settings { trunk: config.trunk, session_config: Arc::new(session_config), tcp: "gw.contoso.com:5066".into(), tls: String::new() }
+    Settings {
+        trunk: config.trunk,
+        session_config: Arc::new(session_config),
+        tcp: "gw.contoso.com:5066".into(),
+        tls: String::new(),
+    }
 }
 
 /// A message on its way, to the gateway or from it.
@@ -176,7 +181,8 @@ impl Rig {
 
     pub fn set_dial_plan(&mut self, keys: &str) {
         let plan = config::examine(&format!("[dial_plan]\n{keys}")).config.dial_plan;
-        let config = plan.rule.iter().zip(1..).map(|(rule, place)| Rule::new(place, rule).expect("a pattern")).collect();
+        let config =
+            plan.rule.iter().zip(1..).map(|(rule, place)| Rule::new(place, rule).expect("a pattern")).collect();
         Arc::make_mut(&mut self.settings.session_config).dial_plan = Arc::new(DialPlan::new(plan, config, Vec::new()));
     }
 

@@ -142,7 +142,14 @@ impl Monitors {
         Some(query(logged_in_user(device), USER, device))
     }
 
-    pub fn logged_in(&mut self, device: &str, user: &str, channels: &Channels, now: Timestamp, outputs: &mut Vec<Output>) {
+    pub fn logged_in(
+        &mut self,
+        device: &str,
+        user: &str,
+        channels: &Channels,
+        now: Timestamp,
+        outputs: &mut Vec<Output>,
+    ) {
         let Some(monitor) = self.all.get_mut(device) else { return };
         let expected = monitor.endpoint.expected_user.as_deref();
         let is_lent = !user.is_empty() && expected.is_some_and(|expected| expected != user);

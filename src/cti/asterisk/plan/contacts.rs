@@ -125,7 +125,8 @@ impl<'a> Planner<'a> {
             return self.contact_obeys("", "");
         }
         let device = channel.device().ok_or_else(Failure::invalid_connection_id)?;
-        let [events, user_agent] = self.query([read_on(&channel.id, ALLOW_EVENTS), read_on(&channel.id, USER_AGENT)])?;
+        let [events, user_agent] =
+            self.query([read_on(&channel.id, ALLOW_EVENTS), read_on(&channel.id, USER_AGENT)])?;
         if !events.is_empty() {
             return Ok(allows_talk(events));
         }

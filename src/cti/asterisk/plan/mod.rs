@@ -135,9 +135,9 @@ impl<'a> Planner<'a> {
     /// Asterisk's answers, which are asked for together.
     fn request_all(&self, queries: Vec<Action>) -> Planned<Vec<&'a str>> {
         let answers = queries.iter().map(|query| self.answers.get(query).map(String::as_str));
-        answers.collect::<Option<_>>().ok_or_else(|| {
-            Stop::Query(queries.into_iter().filter(|query| !self.answers.contains_key(query)).collect())
-        })
+        answers
+            .collect::<Option<_>>()
+            .ok_or_else(|| Stop::Query(queries.into_iter().filter(|query| !self.answers.contains_key(query)).collect()))
     }
 
     fn query<const N: usize>(&self, queries: [Action; N]) -> Planned<[&'a str; N]> {

@@ -201,7 +201,10 @@ fn a_name_that_could_change_a_function_or_an_action_is_no_device() {
 #[test]
 fn a_call_answered_a_moment_ago_is_transferred_once_its_ends_are_joined() {
     let mut site = answered_call();
-    site.request(1, &Service::SingleStepTransferCall { active: ConnectionId::new("5101.1", "5101"), to: "5103".into() });
+    site.request(
+        1,
+        &Service::SingleStepTransferCall { active: ConnectionId::new("5101.1", "5101"), to: "5103".into() },
+    );
     enter_bridge(&mut site, "5102");
     assert_eq!(site.take_commands(), [""; 0]);
     enter_bridge(&mut site, "5101");

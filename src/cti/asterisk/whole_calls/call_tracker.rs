@@ -391,7 +391,12 @@ impl CallTracker {
     }
 
     /// Compares the parts with the channels. Returns when to do that again, even without an event.
-    pub fn update(&mut self, channels: &Channels, members: &HashMap<ChannelId, Member>, now: Timestamp) -> Option<Timestamp> {
+    pub fn update(
+        &mut self,
+        channels: &Channels,
+        members: &HashMap<ChannelId, Member>,
+        now: Timestamp,
+    ) -> Option<Timestamp> {
         let (legs, mut again_at) = self.legs(channels, members, now);
         for (channel, _) in legs.values() {
             if is_connected(channel, channels) {

@@ -87,7 +87,13 @@ impl WholeCalls {
     }
 
     /// An Asterisk that has not answered the last round gets no further one.
-    pub(super) fn read_front_desk(&mut self, link: &Cti, channels: &Channels, now: Timestamp, outputs: &mut Vec<Output>) {
+    pub(super) fn read_front_desk(
+        &mut self,
+        link: &Cti,
+        channels: &Channels,
+        now: Timestamp,
+        outputs: &mut Vec<Output>,
+    ) {
         if self.desk.show_at.take_if(|at| *at <= now).is_some() {
             self.show_front_desk(channels);
         }
@@ -101,8 +107,7 @@ impl WholeCalls {
         self.desk.note_missing(link);
         self.desk.queues.clear();
         self.desk.open = link.queues.len();
-        let query =
-            |queue: &String| Output::Write(Action::new("QueueStatus").with("Queue", queue).written(FRONT_DESK));
+        let query = |queue: &String| Output::Write(Action::new("QueueStatus").with("Queue", queue).written(FRONT_DESK));
         outputs.extend(link.queues.iter().map(query));
         self.show_front_desk(channels);
     }

@@ -64,7 +64,9 @@ impl Talk {
             RequestTarget::Listen => ("Listen".to_owned(), Value::Null),
             RequestTarget::Accounts => ("Accounts".to_owned(), Value::Null),
             RequestTarget::Names => ("Names".to_owned(), Value::Null),
-            RequestTarget::Resource { method, path, body } => (format!("{method:?} {path}").replacen("Get", "GET", 1), body),
+            RequestTarget::Resource { method, path, body } => {
+                (format!("{method:?} {path}").replacen("Get", "GET", 1), body)
+            }
         };
         assert_eq!((sender.as_str(), text.as_str()), (session, wanted));
         (id, body)

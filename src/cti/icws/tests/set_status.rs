@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::Talk;
-use crate::centre::{CentreAccount, CentreRequest, CentreReport};
+use crate::centre::{CentreAccount, CentreReport, CentreRequest};
 use crate::icws::wire::Arrival;
 use crate::{Driver, Output};
 

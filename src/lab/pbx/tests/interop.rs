@@ -3,7 +3,7 @@
 use lyncpin_cti::{Driver, Output};
 use lyncpin_proto::config::{Cti, Secret};
 use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::link::{LinkRequest, Received, SystemStatus, InvokeId};
+use lyncpin_proto::machine::link::{InvokeId, LinkRequest, Received, SystemStatus};
 
 use super::*;
 

@@ -1,6 +1,6 @@
 //! Warnings about a configuration that may rely on access for programs on its own machine, which no default grants.
 
-use lyncpin_proto::config::{Config, Lines, Network, Diagnostic};
+use lyncpin_proto::config::{Config, Diagnostic, Lines, Network};
 
 const PEERS: &str = "sip.trusted_peers";
 
@@ -62,7 +62,8 @@ mod tests {
             ([PAGE, "[sip]\nlisten = ['tcp://127.0.0.1:5070']"], "new_token no_front_ends"),
         ] {
             let checked = examine(&parts.concat());
-            let rules: Vec<_> = check(&checked.config, &checked.lines).iter().map(|diagnostic| diagnostic.rule).collect();
+            let rules: Vec<_> =
+                check(&checked.config, &checked.lines).iter().map(|diagnostic| diagnostic.rule).collect();
             assert_eq!(rules.join(" "), expected, "{parts:?}");
         }
     }

@@ -10,7 +10,7 @@ use std::process::ExitCode;
 
 use clap::Args;
 use lyncpin_presence as presence;
-use lyncpin_proto::config::{Checked, Config, LastGood, NO_NAME, Diagnostic, Severity, load, reference, sort};
+use lyncpin_proto::config::{Checked, Config, Diagnostic, LastGood, NO_NAME, Severity, load, reference, sort};
 use lyncpin_proto::text::plural::counted;
 use lyncpin_users::active_directory::{attribute_faults, filter_fault};
 use lyncpin_users::files::{UsersFileWatch, contacts, dial_plan, unknown_groups, unstated_prefix};
@@ -87,7 +87,8 @@ impl Report {
         let of_access = if checked.has_faults() { Vec::new() } else { access::check(&checked.config, &checked.lines) };
         let notes = costly_defaults::notes(&checked);
         let changed_default = unstated_without_quorum(&checked);
-        let (Self { file, links, users, problems: mut diagnostics, .. }, config, users_file) = Self::from_checked(path, checked);
+        let (Self { file, links, users, problems: mut diagnostics, .. }, config, users_file) =
+            Self::from_checked(path, checked);
         diagnostics.extend(changed_default);
         diagnostics.extend(of_access);
         for diagnostic in diagnostics.iter_mut().filter(|diagnostic| diagnostic.rule == NO_NAME) {
@@ -124,14 +125,17 @@ impl Report {
                 }
                 Err(faults) => faults,
             };
-            let more: Vec<_> =
-                more.into_iter().filter(|diagnostic| diagnostic.file.is_some() || !is_reported(&diagnostic.key)).collect();
+            let more: Vec<_> = more
+                .into_iter()
+                .filter(|diagnostic| diagnostic.file.is_some() || !is_reported(&diagnostic.key))
+                .collect();
             diagnostics.extend(more);
             match dial_plan(&checked.config) {
                 Ok(plan) => {
                     diagnostics.extend(unstated_prefix(&checked.config));
                     diagnostics.extend(unknown_groups(&checked.config, &plan));
-                    diagnostics.extend(contacts(&checked.config, &plan).map_or_else(|faults| faults, |read| read.warnings))
+                    diagnostics
+                        .extend(contacts(&checked.config, &plan).map_or_else(|faults| faults, |read| read.warnings))
                 }
                 Err(faults) => diagnostics.extend(faults),
             }

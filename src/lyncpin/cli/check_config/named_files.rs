@@ -12,7 +12,7 @@ use lyncpin_node::clock::seconds_until;
 use lyncpin_node::store;
 use lyncpin_node::transport::{CertificateFacts, TlsError, TlsFiles, library_tls};
 use lyncpin_proto::alert::EXPIRES_SOON_S;
-use lyncpin_proto::config::{Config, Cti, ListenAddress, MailSecurity, Diagnostic, SecretError, SecretSource, files};
+use lyncpin_proto::config::{Config, Cti, Diagnostic, ListenAddress, MailSecurity, SecretError, SecretSource, files};
 use rustix::fs::{Access, access};
 
 use super::super::serve::chain;
@@ -140,7 +140,8 @@ impl Certificates<'_> {
         if left_s < EXPIRES_SOON_S {
             let when =
                 if left_s < 0 { "has expired".to_owned() } else { format!("expires in {} days", left_s / 86_400) };
-            diagnostics.push(warning("certificate_expires").allowed(format!("the certificate {when}")).remedy("renew it"));
+            diagnostics
+                .push(warning("certificate_expires").allowed(format!("the certificate {when}")).remedy("renew it"));
         }
         if let Some(name) = self.name.as_ref().filter(|name| !is_named(&facts.names, name)) {
             let names = if facts.names.is_empty() { "no DNS name".to_owned() } else { facts.names.join(", ") };

@@ -100,7 +100,8 @@ impl Call {
         if let Some(path) = &config_file {
             let checked = load(path);
             if node.config.is_some()
-                && let Some(diagnostic) = checked.diagnostics.iter().find(|diagnostic| UNREADABLE.contains(&diagnostic.rule))
+                && let Some(diagnostic) =
+                    checked.diagnostics.iter().find(|diagnostic| UNREADABLE.contains(&diagnostic.rule))
             {
                 return Err(Failed::Reason(format!("{}: {}", path.display(), diagnostic.allowed)));
             }

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
-use lyncpin_node::trace::{Capture, Line, Direction, LineKind};
+use lyncpin_node::trace::{Capture, Direction, Line, LineKind};
 use lyncpin_proto::config::create_private;
 use lyncpin_proto::text::plural::counted;
 
@@ -115,7 +115,9 @@ impl Trace {
                 writeln!(out, "{at}  {:WIDE$}  {}|  {link}", "|", arrow(*direction, false, summary))?;
                 self.body(text, out)?;
             }
-            LineKind::Lost { count } => writeln!(out, "{at}  ... {} lost: they arrived too fast", counted(count, "line"))?,
+            LineKind::Lost { count } => {
+                writeln!(out, "{at}  ... {} lost: they arrived too fast", counted(count, "line"))?
+            }
             LineKind::Ended { why: reason } => writeln!(out, "{at}  the trace has ended: {reason}")?,
         }
         Ok(())
@@ -179,7 +181,8 @@ mod tests {
             shown(LineKind::Cti { direction, link: "cm1".into(), summary: "MakeCall".into(), text: String::new() })
         };
         let long = "200 OK to INVITE RequestSystemStatusResponse";
-        let towards_lync = [sip(Direction::In, "INFO MakeCall"), sip(Direction::Out, "200 OK to INFO"), sip(Direction::Out, long)];
+        let towards_lync =
+            [sip(Direction::In, "INFO MakeCall"), sip(Direction::Out, "200 OK to INFO"), sip(Direction::Out, long)];
         let lines = [towards_lync.concat(), cti(Direction::Out), cti(Direction::In)].concat();
         let expected = "\
 10:11:06.123  |-- INFO MakeCall ----------------------->|  192.0.2.10:49152

@@ -13,9 +13,9 @@ use lyncpin_lab::embedded;
 use lyncpin_lab::pbx::PbxLab;
 use lyncpin_node::transport::{RESERVE_MAX, raise_limit, take_inherited_sockets};
 use lyncpin_proto::config::site::Merged;
-use lyncpin_proto::config::{Checked, Config, LastGood, Lines, Diagnostic, load};
+use lyncpin_proto::config::{Checked, Config, Diagnostic, LastGood, Lines, load};
 use lyncpin_site::settings::NodeSettings;
-use lyncpin_users::files::{UsersFileWatch, NO_COPY};
+use lyncpin_users::files::{NO_COPY, UsersFileWatch};
 use tracing::{error, info, warn};
 
 use self::process::Process;
@@ -278,7 +278,11 @@ mod tests {
         std::fs::write(file("users.csv"), "sip,line,device\nsip:bob@contoso.com,tel:2,5102\n").expect("write");
         let prepare = || Serve { config: Some(file("lyncpin.toml")), ..Serve::default() }.prepare();
         let config = |diagnostics: &[Diagnostic]| {
-            diagnostics.iter().filter(|diagnostic| diagnostic.is_fault()).map(|diagnostic| diagnostic.rule).collect::<Vec<_>>()
+            diagnostics
+                .iter()
+                .filter(|diagnostic| diagnostic.is_fault())
+                .map(|diagnostic| diagnostic.rule)
+                .collect::<Vec<_>>()
         };
 
         let prepared = prepare().expect("good");

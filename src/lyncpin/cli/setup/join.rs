@@ -169,7 +169,8 @@ fn agent(tls: TlsConfig) -> Agent {
 
 fn next_step(cluster: &ClusterView) -> &'static str {
     let nodes = cluster.nodes.iter().filter(|node| node.role == "data").count();
-    let mut access_paths = cluster.nodes.iter().filter_map(|node| node.status.as_ref()?.service.as_ref()?.way_in.as_ref());
+    let mut access_paths =
+        cluster.nodes.iter().filter_map(|node| node.status.as_ref()?.service.as_ref()?.way_in.as_ref());
     let has_address = access_paths.any(|access_path| access_path.address.is_some());
     match (nodes, cluster.nodes.len() - nodes) {
         (..2, _) => "Join the second node next. Until then, no machine can take over.",

@@ -117,7 +117,9 @@ impl fmt::Display for Report {
             writeln!(f, "  {:<8}{description:<19}{figure}", if holds { "ok" } else { "BROKEN" })?;
         }
         writeln!(f)?;
-        for (description, pause) in [("longest pause of a user", Some(self.longest_pause)), ("blind time", self.blind_time)] {
+        for (description, pause) in
+            [("longest pause of a user", Some(self.longest_pause)), ("blind time", self.blind_time)]
+        {
             if let Some(Pause { p50_ms, p99_ms, max_ms }) = pause {
                 writeln!(f, "  {description:<27}p50 {p50_ms} ms, p99 {p99_ms} ms, max {max_ms} ms")?;
             }
@@ -193,8 +195,12 @@ mod tests {
         for (description, break_it) in breaks {
             let mut report = good();
             break_it(&mut report);
-            let broken: Vec<&str> =
-                report.promises().into_iter().filter(|(.., holds)| !holds).map(|(description, ..)| description).collect();
+            let broken: Vec<&str> = report
+                .promises()
+                .into_iter()
+                .filter(|(.., holds)| !holds)
+                .map(|(description, ..)| description)
+                .collect();
             assert!(!report.holds() && broken == [description], "{report}");
         }
     }

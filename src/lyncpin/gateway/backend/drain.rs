@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 
 use lyncpin_admin::stop::{self, Stop};
 use lyncpin_admin::{
-    Backend, ClusterView, Done, DrainEndedView, DrainedView, NodeCommand, ApiError, Refusal, SeenNode, ServiceView,
+    ApiError, Backend, ClusterView, Done, DrainEndedView, DrainedView, NodeCommand, Refusal, SeenNode, ServiceView,
 };
 use lyncpin_node::actor::failover::handover;
 use lyncpin_node::actor::failover::switchover::{HandedOver, Obstacle, Switchover};

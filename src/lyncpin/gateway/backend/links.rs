@@ -6,7 +6,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use lyncpin_admin::LinkView;
 use lyncpin_node::actor::node::Node;
-use lyncpin_node::actor::node::link_status::{QueryStatus, LinkCheck, LinkStatus};
+use lyncpin_node::actor::node::link_status::{LinkCheck, LinkStatus, QueryStatus};
 use lyncpin_node::actor::node::links::LinkEntry;
 use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::machine::directory::UserIndex;

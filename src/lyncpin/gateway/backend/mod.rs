@@ -30,7 +30,7 @@ use futures_util::future::{BoxFuture, join_all};
 use lyncpin_admin::feature::certificates::Certificates;
 use lyncpin_admin::feature::status::{LOCAL_WAIT, PublishedStatus, Report};
 use lyncpin_admin::{
-    AlertSource, Backend, ClusterView, Done, Figures, LinkView, NodeCommand, NodeView, ApiError, NotReady, Refusal,
+    AlertSource, ApiError, Backend, ClusterView, Done, Figures, LinkView, NodeCommand, NodeView, NotReady, Refusal,
     RefusalView, ServiceView, SessionView,
 };
 use lyncpin_node::actor::node::Node;

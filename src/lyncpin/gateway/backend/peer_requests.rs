@@ -5,7 +5,7 @@ use std::sync::Arc;
 use futures_util::future::BoxFuture;
 use lyncpin_admin::Failure;
 use lyncpin_admin::feature::peers::{AdminRequest, request_one};
-use lyncpin_admin::{Author, Backend, Done, NodeCommand, ApiError, Refusal};
+use lyncpin_admin::{ApiError, Author, Backend, Done, NodeCommand, Refusal};
 use lyncpin_node::actor::peers::{EncodedReply, FeatureService, encode_reply};
 use lyncpin_node::history::{Entry, Kind};
 use lyncpin_node::logging::AUDIT;

@@ -2,7 +2,7 @@
 //! passwords again, and presence ends its pauses.
 
 use lyncpin_admin::Failure;
-use lyncpin_admin::{Done, ApiError};
+use lyncpin_admin::{ApiError, Done};
 use lyncpin_node::actor::node::link_status::LinkCheck;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_proto::alert::AlertKind;

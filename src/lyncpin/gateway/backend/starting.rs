@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use futures_util::future::{BoxFuture, join_all};
 use lyncpin_admin::auth::read_tokens::ReadTokens;
 use lyncpin_admin::{
-    AlertSource, Backend, ClusterView, Done, Figures, LinkView, NodeCommand, NodeView, ApiError, RefusalView,
+    AlertSource, ApiError, Backend, ClusterView, Done, Figures, LinkView, NodeCommand, NodeView, RefusalView,
     ServiceView, SessionView,
 };
 use lyncpin_admin::{Failure, MissingVoters, NotReady};

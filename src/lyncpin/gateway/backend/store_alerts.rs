@@ -111,11 +111,8 @@ mod tests {
 
     #[test]
     fn the_longest_round_trip_is_named_with_the_setting() {
-        let far = |ms| StoreFault::TooFar {
-            from: "node2".into(),
-            to: "node3".into(),
-            round_trip: Duration::from_millis(ms),
-        };
+        let far =
+            |ms| StoreFault::TooFar { from: "node2".into(), to: "node3".into(), round_trip: Duration::from_millis(ms) };
         let [alert] = &store_alerts(&[far(120), far(160)], None)[..] else { panic!("one alert") };
         assert!(alert.message.contains("takes 160 ms") && alert.remedy.starts_with("set pace = \"wan\""));
         assert!(store_alerts(&[far(400)], None)[0].remedy.starts_with("use a nearer machine"));

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use lyncpin_admin::{Backend, ApiError, Refusal};
+use lyncpin_admin::{ApiError, Backend, Refusal};
 use lyncpin_node::actor::record;
 use lyncpin_node::store::Loaded;
-use lyncpin_node::trace::{Filter, Tracing, LineKind};
+use lyncpin_node::trace::{Filter, LineKind, Tracing};
 use lyncpin_proto::id::SessionId;
 use lyncpin_proto::machine::directory::{UserIndex, address_of_record};
 
@@ -22,7 +22,8 @@ pub(super) fn follow(backend: &dyn Backend, mut request: TraceRequest) -> Result
         request.who = sip;
     }
     let who = request.who.trim();
-    let whom = found(&node.session_config.load().user_index, who).ok_or_else(|| Refusal::UnknownUser { who: who.to_owned() })?;
+    let whom = found(&node.session_config.load().user_index, who)
+        .ok_or_else(|| Refusal::UnknownUser { who: who.to_owned() })?;
     let mut served_by = Vec::new();
     for Loaded { key, value: SessionSummary { appearance, .. }, owner, .. } in session_summaries(&node.records) {
         if whom.has(&appearance.sip, &appearance.device) {

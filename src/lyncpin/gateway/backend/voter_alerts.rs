@@ -78,14 +78,9 @@ fn peer_alert(fault: &PeerFault, own: &str, witness: Option<&str>) -> Alert {
             });
             alert.concerning(rivals)
         }
-        PeerFault::Returned(voter) => {
-            Alert::naming(AlertKind::ReplacedIsRunning.of(&voter.name), witness, |labels| {
-                let (name, address) = (labels.without_article(&voter.name), &voter.address);
-                [
-                    format!("the former {name} at {address} was replaced or removed, but is running"),
-                    SWITCH_OFF.to_owned(),
-                ]
-            })
-        }
+        PeerFault::Returned(voter) => Alert::naming(AlertKind::ReplacedIsRunning.of(&voter.name), witness, |labels| {
+            let (name, address) = (labels.without_article(&voter.name), &voter.address);
+            [format!("the former {name} at {address} was replaced or removed, but is running"), SWITCH_OFF.to_owned()]
+        }),
     }
 }

@@ -10,7 +10,7 @@ use lyncpin_admin::backend::refusal::Refusal;
 use lyncpin_admin::feature::certificates::Certificates;
 use lyncpin_admin::feature::status::{LOCAL_WAIT, PublishedStatus, Report};
 use lyncpin_admin::{
-    AlertSource, Backend, ClusterView, Done, Figures, LinkView, NodeCommand, NodeView, ApiError, RefusalView,
+    AlertSource, ApiError, Backend, ClusterView, Done, Figures, LinkView, NodeCommand, NodeView, RefusalView,
     SessionView,
 };
 use lyncpin_admin::{Failure, NotReady};

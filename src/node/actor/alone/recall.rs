@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::future::join_all;
-use lyncpin_proto::id::{Timestamp, SessionId};
+use lyncpin_proto::id::{SessionId, Timestamp};
 use lyncpin_proto::machine::alone::{Evidence, may_recall};
 use lyncpin_proto::machine::effect::NextHop;
 use lyncpin_proto::machine::session::Session;

@@ -119,7 +119,11 @@ impl<'a> SessionPhone<'a> {
     }
 }
 
-pub(super) async fn send_request(node: &Arc<Node>, successor: &str, request: &FollowRequest) -> Result<Answer, RequestError> {
+pub(super) async fn send_request(
+    node: &Arc<Node>,
+    successor: &str,
+    request: &FollowRequest,
+) -> Result<Answer, RequestError> {
     node.call_with_lease(successor, &PeerRequest::Follow(request.clone()), &[]).await
 }
 

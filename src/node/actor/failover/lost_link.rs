@@ -16,7 +16,7 @@ use lyncpin_proto::id::SessionId;
 use tokio::time::{sleep, timeout};
 use tracing::warn;
 
-use super::following::{self, Following, FollowRequest};
+use super::following::{self, FollowRequest, Following};
 use super::handover::{CHECK_INTERVAL, RETRY_DELAY, record_later};
 use super::reports::{self, RESPONSE_TIMEOUT};
 use super::separate_server;
@@ -118,7 +118,9 @@ pub(super) async fn move_followed(node: &Arc<Node>, successor: &str, sessions: &
     let mut with_calls = BTreeSet::new();
     for group in sessions.chunks(PHONES_PER_REQUEST_MAX) {
         let request = FollowRequest::new(group.to_vec(), true);
-        let Ok(Ok(answer)) = timeout(RESPONSE_TIMEOUT, following::send_request(node, successor, &request)).await else { break };
+        let Ok(Ok(answer)) = timeout(RESPONSE_TIMEOUT, following::send_request(node, successor, &request)).await else {
+            break;
+        };
         for (session, state) in request.follow.into_iter().zip(answer.phones.unwrap_or_default()) {
             if state == Following::Followed {
                 followed.push(session);

@@ -179,8 +179,9 @@ impl Round {
                 continue;
             }
             let monitor = system.last_link(device);
-            let to =
-                system.choose(device, Requester::Standby { session: link, monitor }, hash).map_or(link, |to| to.position);
+            let to = system
+                .choose(device, Requester::Standby { session: link, monitor }, hash)
+                .map_or(link, |to| to.position);
             match monitor {
                 Some(from) if from != to => round.moving.push(Move { sessions: sessions.to_vec(), from, to }),
                 _ => round.place(node, sessions, to),

@@ -25,7 +25,7 @@ use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep};
 use tracing::{info, warn};
 
-use super::following::{self, Answer, Following, FollowRequest, SessionPhone};
+use super::following::{self, Answer, FollowRequest, Following, SessionPhone};
 use super::handover;
 use super::offers::{Offers, Paused};
 use crate::actor::node::Node;
@@ -182,7 +182,8 @@ impl Switchover {
         let offers = self.offers.clone();
         let _only_one = node.routes.switchover.lock().await;
         self.note_progress();
-        let mut remaining = Remaining { unrequested: node.routes.ids().into_iter().collect(), requested: BTreeMap::new() };
+        let mut remaining =
+            Remaining { unrequested: node.routes.ids().into_iter().collect(), requested: BTreeMap::new() };
 
         // Both run side by side, so the successor prepares the next phones while the ready sessions move.
         let (ready, mut to_offer) = mpsc::channel(PREPARING_MAX);

@@ -3,7 +3,7 @@
 use lyncpin_cti::LinkFailed;
 use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::csta::{Failure, Outcome};
-use lyncpin_proto::id::{Timestamp, SessionId};
+use lyncpin_proto::id::{SessionId, Timestamp};
 use lyncpin_proto::machine::session::SILENCE_RETRY_MS;
 
 use super::LinkActor;

@@ -52,7 +52,8 @@ impl Handler<FromLink> for FeatureProbe {
         match message {
             FromLink::Up { .. } => {
                 let service = Service::GetCstaFeatures { line: None };
-                let invoke = Invoke { session: self.id(), request_id: RequestId(1), service, deadline_ms: ANSWER_TIMEOUT_MS };
+                let invoke =
+                    Invoke { session: self.id(), request_id: RequestId(1), service, deadline_ms: ANSWER_TIMEOUT_MS };
                 // If the link's mailbox is full, the request is repeated when the link comes up again.
                 let _ = self.link_handle.invoke.try_send(invoke);
                 let _ = self.link_handle.recovered.try_send(Recovered { session: self.id() });

@@ -8,16 +8,16 @@ use lyncpin_cti::{LinkFailed, Output, RequestId};
 use lyncpin_proto::alert::AlertKind;
 use lyncpin_proto::csta::{Failure, MonitorObject, Outcome, Service};
 use lyncpin_proto::id::SessionId;
-use lyncpin_proto::machine::link::{DownReason, Input, LinkState, InvokeId};
+use lyncpin_proto::machine::link::{DownReason, Input, InvokeId, LinkState};
 
 use super::LinkActor;
 use super::connection::{Arrived, Ended, Opened};
 use super::phones::MonitorReason;
 use crate::actor::messages::{
-    Announce, ToCentre, QueryPhones, QuerySessions, Bind, EndStandby, Follow, FromLink, HasCalls, Prioritise, Invoke, Lease,
-    PHONE_TEST, Phone, Prepare, Purpose, Recovered, Release, Synchronise, Unbind,
+    Announce, Bind, EndStandby, Follow, FromLink, HasCalls, Invoke, Lease, PHONE_TEST, Phone, Prepare, Prioritise,
+    Purpose, QueryPhones, QuerySessions, Recovered, Release, Synchronise, ToCentre, Unbind,
 };
-use crate::actor::node::link_status::{QueryStatus, DrainLink, LinkStatus, StartLink};
+use crate::actor::node::link_status::{DrainLink, LinkStatus, QueryStatus, StartLink};
 use crate::actor::node::links::LinkMail;
 use crate::supervision::child::SupervisorCommand;
 
@@ -196,7 +196,10 @@ impl Handler<Synchronise> for LinkActor {
         } else if self.is_up_for(&request.session) {
             self.phones.query(request);
         } else {
-            self.deliver(&request.session, FromLink::Completed { request_id: request.request_id, result: Err(LinkFailed::NotSent) });
+            self.deliver(
+                &request.session,
+                FromLink::Completed { request_id: request.request_id, result: Err(LinkFailed::NotSent) },
+            );
         }
         self.after_step(ctx);
     }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use lyncpin_proto::config::Cti;
 use lyncpin_proto::csta::{Event, Outcome, Service};
-use lyncpin_proto::id::{Timestamp, SessionId};
+use lyncpin_proto::id::{SessionId, Timestamp};
 use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::machine::link::InvokeId;
 use lyncpin_proto::machine::monitored_call::{LegReport, Observer, PhoneTracker};

@@ -44,9 +44,9 @@ use lyncpin_cti::{Connector, Driver, LinkFailed};
 use lyncpin_proto::alert::Alert;
 use lyncpin_proto::config::{Cti, Secret};
 use lyncpin_proto::csta::Event;
-use lyncpin_proto::id::{Timestamp, SessionId};
+use lyncpin_proto::id::{SessionId, Timestamp};
 use lyncpin_proto::machine::dial_plan::Origin;
-use lyncpin_proto::machine::link::{DownReason, Effect, Input, Link, LinkRequest, LinkState, LinkTiming, InvokeId};
+use lyncpin_proto::machine::link::{DownReason, Effect, Input, InvokeId, Link, LinkRequest, LinkState, LinkTiming};
 use lyncpin_proto::machine::party::Party;
 use tokio::sync::watch;
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use actix::prelude::*;
 use lyncpin_cti::recording::Kind;
 use lyncpin_cti::{LinkBroken, Output};
-use lyncpin_proto::machine::link::{DownReason, Input, Received, InvokeId};
+use lyncpin_proto::machine::link::{DownReason, Input, InvokeId, Received};
 use lyncpin_proto::machine::phone_book::NamedPhone;
 use lyncpin_proto::machine::whole_call::CallNews;
 

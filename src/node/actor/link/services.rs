@@ -4,8 +4,8 @@ use actix::prelude::*;
 use lyncpin_cti::{LinkFailed, RequestId, dmcc};
 use lyncpin_proto::config::PhoneSystem;
 use lyncpin_proto::csta::{Outcome, Service};
-use lyncpin_proto::id::{Timestamp, SessionId};
-use lyncpin_proto::machine::link::{Input, LinkState, ServiceKind, InvokeId};
+use lyncpin_proto::id::{SessionId, Timestamp};
+use lyncpin_proto::machine::link::{Input, InvokeId, LinkState, ServiceKind};
 
 use super::pace::Sent;
 use super::phones::{Priority, Receipt, Request};
@@ -69,7 +69,8 @@ impl LinkActor {
 
         let kind = ServiceKind::of(&service);
         let paced = priority.map(|priority| self.pace.sent(invoke_id, priority, service.name(), self.clock.now()));
-        self.pending.insert(invoke_id, Pending { service: Some(service), session, request_id, receipt, paced, subject });
+        self.pending
+            .insert(invoke_id, Pending { service: Some(service), session, request_id, receipt, paced, subject });
         self.decide(Input::Request { invoke_id, kind, timeout_ms }, ctx);
     }
 

@@ -15,8 +15,8 @@ use actix::prelude::*;
 use futures_util::FutureExt;
 use lyncpin_cti::SettingChange;
 use lyncpin_proto::csta::{Outcome, Service};
-use lyncpin_proto::id::{Timestamp, SessionId};
-use lyncpin_proto::machine::link::{LinkState, InvokeId};
+use lyncpin_proto::id::{SessionId, Timestamp};
+use lyncpin_proto::machine::link::{InvokeId, LinkState};
 use tokio::sync::{oneshot, watch};
 use tokio::time::{sleep, timeout};
 

@@ -7,7 +7,7 @@ use lyncpin_proto::id::SessionId;
 use lyncpin_proto::machine::link::LinkState;
 
 use super::LinkActor;
-use crate::trace::{Tap, Direction};
+use crate::trace::{Direction, Tap};
 
 /// The Cisco connector reports its library's events for two minutes after each request.
 const LIBRARY_EVERY_MS: u64 = 30_000;

@@ -368,7 +368,8 @@ impl Entries<'_> {
     fn with_client(&self, device: &str) -> Option<Appearance> {
         let config = self.node.session_config.load();
         let mut entries = self.numbers.user_index.entries_of_device(device, self.numbers.system);
-        let session = entries.find_map(|entry| client_session(self.node, self.phones, &config.device_id(&entry.into())));
+        let session =
+            entries.find_map(|entry| client_session(self.node, self.phones, &config.device_id(&entry.into())));
         Some(session?.appearance)
     }
 

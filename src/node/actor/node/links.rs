@@ -17,12 +17,12 @@ use parking_lot::Mutex;
 use tokio::sync::{Notify, watch};
 
 use super::desks::RingingCalls;
-use super::link_status::{QueryStatus, LinkCheck};
+use super::link_status::{LinkCheck, QueryStatus};
 use super::phone_links::PhoneLinks;
 use super::service_results::ServiceResults;
 use crate::actor::messages::{
-    Announce, ToCentre, QueryPhones, QuerySessions, Bind, EndStandby, Follow, HasCalls, Prioritise, Invoke, Lease, PhoneState,
-    Prepare, Recovered, Release, Synchronise, Unbind,
+    Announce, Bind, EndStandby, Follow, HasCalls, Invoke, Lease, PhoneState, Prepare, Prioritise, QueryPhones,
+    QuerySessions, Recovered, Release, Synchronise, ToCentre, Unbind,
 };
 
 /// After a link to a contact centre is lost, its commands wait for the backup server during this time.

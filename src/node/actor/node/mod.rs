@@ -113,7 +113,13 @@ pub struct Node {
 
 impl Node {
     /// A node that runs alone, has no limit for sessions, and keeps no history and no traces.
-    pub fn new(session_config: Arc<SessionConfig>, clock: Clock, records: Records, links: Links, connect: Connect) -> Self {
+    pub fn new(
+        session_config: Arc<SessionConfig>,
+        clock: Clock,
+        records: Records,
+        links: Links,
+        connect: Connect,
+    ) -> Self {
         let history = config::History { days_max: 0, ..config::History::default() };
         let config = config::Config { history, ..config::Config::default() };
         Self {

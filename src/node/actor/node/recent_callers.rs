@@ -175,7 +175,8 @@ impl RecentCallers {
         }
         if *plan.doubted_callers() != doubted {
             let dial_plan = Arc::new(plan.with_doubted_callers(doubted));
-            node.session_config.rcu(|config| Arc::new(SessionConfig { dial_plan: dial_plan.clone(), ..(**config).clone() }));
+            node.session_config
+                .rcu(|config| Arc::new(SessionConfig { dial_plan: dial_plan.clone(), ..(**config).clone() }));
         }
         *self.misfits.lock() = misfits;
     }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
-use lyncpin_proto::id::{Timestamp, SessionId};
+use lyncpin_proto::id::{SessionId, Timestamp};
 use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::machine::input::FlowId;
 use lyncpin_proto::machine::routing::{self, Sequence, SignIns};

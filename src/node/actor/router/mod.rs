@@ -12,7 +12,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use lyncpin_proto::id::{Timestamp, SessionId};
+use lyncpin_proto::id::{SessionId, Timestamp};
 use lyncpin_proto::machine::alone::is_ordinary_health_check;
 use lyncpin_proto::machine::input::FlowId;
 use lyncpin_proto::machine::out_of_dialog::{Outside, outside};

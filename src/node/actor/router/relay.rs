@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use lyncpin_proto::id::{Timestamp, SessionId};
+use lyncpin_proto::id::{SessionId, Timestamp};
 use lyncpin_proto::machine::deadline;
 use lyncpin_proto::machine::effect::NextHop;
 use lyncpin_proto::machine::input::FlowId;

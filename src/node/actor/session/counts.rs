@@ -44,7 +44,9 @@ impl SessionActor {
             }
             Input::Completed { request_id, result } => {
                 // Only services of the client are counted, not the session's own monitors and snapshots.
-                if let Some(pending) = self.session.pending_commands.iter().find(|pending| pending.request_id == *request_id) {
+                if let Some(pending) =
+                    self.session.pending_commands.iter().find(|pending| pending.request_id == *request_id)
+                {
                     self.node.counters.count_service(pending.service.name(), outcome_name(result));
                     if let Some(link) = self.node.links.by_name(&self.session.link) {
                         link.services.count(pending.service.name(), result);

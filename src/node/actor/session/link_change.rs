@@ -144,7 +144,8 @@ impl SessionActor {
             return false;
         }
 
-        let mut services = pending_commands.iter().map(|one| &one.service).chain(waiting.iter().map(|one| &one.service));
+        let mut services =
+            pending_commands.iter().map(|one| &one.service).chain(waiting.iter().map(|one| &one.service));
         let is_idle = calls.is_empty() && !services.any(Service::changes_world);
         let named = self.node.links.of_system(&appearance.system).find(|link| link.name == name).cloned();
         let Some(named) = named.filter(|link| is_idle && link.has_current_callers()) else {

@@ -94,8 +94,7 @@ impl CallFeed {
         }
         *self.budget.exceeded.lock() = Some((self.clock.now(), plan.budget_bytes));
         self.edit_slowly::<EarlierCalls>(&plan.earlier, DELETIONS_AT_ONCE, |_, _| Edit::Remove).await?;
-        self.edit_slowly::<CallBack>(&plan.call_backs, DELETIONS_AT_ONCE, |_, stored| remove_if_closed(stored))
-            .await?;
+        self.edit_slowly::<CallBack>(&plan.call_backs, DELETIONS_AT_ONCE, |_, stored| remove_if_closed(stored)).await?;
         let decide = |key: &str, stored: Option<&Journal>| self.shortened(key, stored, plan.share_bytes);
         self.edit_slowly(&plan.journals, JOURNALS_AT_ONCE, decide).await
     }

@@ -2,7 +2,7 @@ use lyncpin_proto::csta::{ConnectionId, Document, Failure, Outcome, Payload, Ser
 use lyncpin_proto::sip::Message;
 
 use super::*;
-use crate::client::{OperationResult, EntryKind};
+use crate::client::{EntryKind, OperationResult};
 
 fn last_service(rig: &Rig) -> Service {
     let (_, message) = rig.gateway.received().pop().expect("a request");

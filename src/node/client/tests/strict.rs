@@ -5,7 +5,7 @@ use lyncpin_proto::sip::Message;
 
 use super::*;
 use crate::client::fake::{sample, sample_event};
-use crate::client::{EventAnswer, Phase, UnexpectedEvent, Unanswered, Violation, EntryKind};
+use crate::client::{EntryKind, EventAnswer, Phase, Unanswered, UnexpectedEvent, Violation};
 
 async fn with_fault(fault: impl FnMut(&mut Message) + Send + 'static, samples: &[&str]) -> Rig {
     let rig = Rig::signed_in().await;
@@ -57,7 +57,8 @@ async fn an_older_event_that_comes_again_is_refused_500_and_known_as_a_repetitio
 async fn events_swapped_before_they_were_numbered_are_noticed_by_the_call() {
     let rig = Rig::signed_in().await;
     rig.events(&["D04", "D07", "D06"]).await;
-    let unexpected = UnexpectedEvent::OutOfOrder { call: "4720".into(), event: "DeliveredEvent", after: "EstablishedEvent" };
+    let unexpected =
+        UnexpectedEvent::OutOfOrder { call: "4720".into(), event: "DeliveredEvent", after: "EstablishedEvent" };
     assert_eq!(rig.user.violations(), [Violation::Call(unexpected)]);
 }
 

@@ -54,11 +54,7 @@ impl ClusterNode {
             let silent = report.silent.iter().filter_map(name);
             faults.extend(silent.map(|to| StoreFault::AllPacketsLost { from: from.clone(), to }));
             let distant = report.distant.iter().filter_map(|(id, round_trip)| Some((name(id)?, *round_trip)));
-            faults.extend(distant.map(|(to, round_trip)| StoreFault::TooFar {
-                from: from.clone(),
-                to,
-                round_trip,
-            }));
+            faults.extend(distant.map(|(to, round_trip)| StoreFault::TooFar { from: from.clone(), to, round_trip }));
         }
         faults
     }

@@ -154,9 +154,9 @@ mod tests {
             (302, None, "RegistrarPool"),
         ] {
             let text = match Disposition::new(&answer(status, header), "pool01") {
-                Disposition::NotTrusted { reason } | Disposition::Refused { reason } | Disposition::Elsewhere { reason, .. } => {
-                    reason
-                }
+                Disposition::NotTrusted { reason }
+                | Disposition::Refused { reason }
+                | Disposition::Elsewhere { reason, .. } => reason,
                 other => panic!("{status}: {other:?}"),
             };
             assert!(text.contains(hint) && text.contains("pool"), "{status}: {text}");

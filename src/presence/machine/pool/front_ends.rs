@@ -228,7 +228,8 @@ impl FrontEnds {
         let unfollowed = || Disposition::new(answer, &self.settings.host);
         let contact = answer.headers.contact().ok().flatten().ok_or_else(unfollowed)?;
         let server = server_of(&contact.uri, self.settings.is_secure);
-        let refused = |reason: &str| Disposition::Refused { reason: format!("the pool redirects to {server}, {reason}") };
+        let refused =
+            |reason: &str| Disposition::Refused { reason: format!("the pool redirects to {server}, {reason}") };
         let is_same_host = address.as_ref().is_some_and(|address| address.host == server.host);
         // Each pool has a watcher of its own, wherever that one is at home.
         let is_watcher = self.settings.watcher.as_deref().is_some_and(|watcher| watcher.eq_ignore_ascii_case(key));

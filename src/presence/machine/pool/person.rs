@@ -348,7 +348,10 @@ impl Person {
         if state.trim().to_ascii_lowercase().starts_with("terminated") {
             self.drop_subscription(connection);
             if matches!(self.phase, Phase::Reading { .. } | Phase::Ready) {
-                self.on_failure(Disposition::Lost { reason: "the pool has ended the subscription".to_owned() }, connection);
+                self.on_failure(
+                    Disposition::Lost { reason: "the pool has ended the subscription".to_owned() },
+                    connection,
+                );
             }
         } else if !self.is_refreshing && matches!(self.phase, Phase::Reading { .. } | Phase::Ready) {
             self.take_table(notification, connection);
@@ -430,7 +433,8 @@ impl Person {
                 }
             }
             Disposition::Conflict if self.back_off_if_contested(connection) => {}
-            Disposition::Conflict => match self.own.conflict(&Fault::read(&answer.body).unwrap_or_default(), &self.sip) {
+            Disposition::Conflict => match self.own.conflict(&Fault::read(&answer.body).unwrap_or_default(), &self.sip)
+            {
                 Repair::Continue(next) => return self.act(next, connection),
                 Repair::ReadTable => return self.read_table(connection),
                 Repair::Refused { reason } => self.report_refused(reason, connection),
@@ -517,7 +521,9 @@ impl Person {
                 self.report_refused(reason, connection);
                 (REFUSED_MS, None)
             }
-            Disposition::Later { reason, after_ms } => (after_ms.unwrap_or(growing_ms).max(RETRY.first_ms), Some(reason)),
+            Disposition::Later { reason, after_ms } => {
+                (after_ms.unwrap_or(growing_ms).max(RETRY.first_ms), Some(reason))
+            }
             Disposition::Lost { reason } | Disposition::NotTrusted { reason } => (growing_ms, Some(reason)),
             Disposition::Done | Disposition::Conflict | Disposition::Simpler => {
                 (growing_ms, Some("the pool's answer does not fit the request".to_owned()))

@@ -234,7 +234,8 @@ impl<'t> Reader<'t> {
             }
         }
         if users.is_empty() {
-            let diagnostic = Diagnostic::warning("no_users", "users").allowed("a custom profile applies to its <users> only");
+            let diagnostic =
+                Diagnostic::warning("no_users", "users").allowed("a custom profile applies to its <users> only");
             self.report(element, diagnostic.remedy("name them, or remove the profile"));
         }
         users
@@ -279,7 +280,8 @@ impl<'t> Reader<'t> {
         let list = self.child(element, "qualifications")?;
         let qualifications = self.children(list, "qualification");
         if qualifications.is_empty() {
-            let diagnostic = Diagnostic::fault("missing", "qualification").allowed("a condition without one is never true");
+            let diagnostic =
+                Diagnostic::fault("missing", "qualification").allowed("a condition without one is never true");
             self.report(element, diagnostic.remedy("add one, or remove the condition"));
         }
         let each = qualifications.into_iter();
@@ -371,7 +373,10 @@ impl<'t> Reader<'t> {
 
     fn missing(&mut self, element: Element<'_, '_>, name: &str) {
         let diagnostic = Diagnostic::fault("missing", format!("{}.{name}", element.name()));
-        self.report(element, diagnostic.allowed("it must be given").remedy(format!("add {name} to <{}>", element.name())));
+        self.report(
+            element,
+            diagnostic.allowed("it must be given").remedy(format!("add {name} to <{}>", element.name())),
+        );
     }
 
     fn required(&mut self, element: Element<'_, '_>, name: &'static str) -> Option<String> {

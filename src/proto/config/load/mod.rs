@@ -6,7 +6,7 @@ use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
 use super::problem::{Diagnostic, sort};
-use super::reader::{Input, Key, Lines, DIAGNOSTICS_MAX, Setting};
+use super::reader::{DIAGNOSTICS_MAX, Input, Key, Lines, Setting};
 use super::section::UsersFile;
 use super::text::{SAVE_AS_UTF8, UNREADABLE, decode_settings};
 use super::{Config, UserEntry, cross};
@@ -159,7 +159,8 @@ pub fn load(path: &Path) -> Checked {
 /// Reads a file alone. Also returns its text, if that is within the limit.
 pub(super) fn load_file(path: &Path) -> (Checked, Option<String>) {
     let unreadable = |reason: String, hint: &str| {
-        let diagnostics = vec![Diagnostic::fault("unreadable", path.display().to_string()).allowed(reason).remedy(hint)];
+        let diagnostics =
+            vec![Diagnostic::fault("unreadable", path.display().to_string()).allowed(reason).remedy(hint)];
         (Checked { config: Config::default(), diagnostics, lines: Lines::default() }, None)
     };
     let bytes = match read_bounded(path, CONFIG_BYTES_MAX) {

@@ -350,6 +350,9 @@ fn the_last_pace_below_a_voter_counts_and_keeps_its_line() {
 
     let diagnostics = with_last("slow").diagnostics;
     let of_pace = diagnostics.iter().filter(|diagnostic| diagnostic.key.contains("pace"));
-    assert_eq!(Vec::from_iter(of_pace.map(|diagnostic| (&*diagnostic.key, diagnostic.line))), [("cluster.pace", Some(10))]);
+    assert_eq!(
+        Vec::from_iter(of_pace.map(|diagnostic| (&*diagnostic.key, diagnostic.line))),
+        [("cluster.pace", Some(10))]
+    );
     assert_eq!(with_last("wan").lines.of("cluster.pace"), Some(10));
 }

@@ -130,7 +130,9 @@ fn checked(file: &ConfigFile, mut sections: Sections) -> Checked {
     config.rebase(file.parent());
     config.node.stored_settings = file.checked.config.node.stored_settings;
     let lines = file.checked.lines.clone();
-    diagnostics.iter_mut().for_each(|diagnostic| (diagnostic.line, diagnostic.column) = (lines.of(&diagnostic.key), None));
+    diagnostics
+        .iter_mut()
+        .for_each(|diagnostic| (diagnostic.line, diagnostic.column) = (lines.of(&diagnostic.key), None));
     diagnostics.extend(file.checked.diagnostics.iter().filter(|diagnostic| diagnostic.rule == "encoding").cloned());
     Checked { config, diagnostics, lines }
 }
@@ -156,7 +158,9 @@ fn open_files(sections: &mut Sections, version: &Version, file: &ConfigFile) -> 
                 files.push((key.to_owned(), file));
             }
             Some(Err(error)) => faults.push(
-                Diagnostic::fault("no_memory", key).allowed(format!("it cannot be opened: {error}")).remedy("try again"),
+                Diagnostic::fault("no_memory", key)
+                    .allowed(format!("it cannot be opened: {error}"))
+                    .remedy("try again"),
             ),
             None => faults.push(
                 Diagnostic::fault("no_key", key)

@@ -8,7 +8,8 @@ fn changes(phases: &[(Option<bool>, u64)]) -> Vec<(u64, Mode)> {
     for (has_quorum, duration_ms) in phases {
         for at in (now..now + duration_ms).step_by(100) {
             let before = timer.mode();
-            changes.extend(has_quorum.map(|has| (at, timer.step(has, Timestamp(at)))).filter(|(_, mode)| *mode != before));
+            changes
+                .extend(has_quorum.map(|has| (at, timer.step(has, Timestamp(at)))).filter(|(_, mode)| *mode != before));
         }
         now += duration_ms;
     }

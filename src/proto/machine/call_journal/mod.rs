@@ -19,7 +19,7 @@ use super::device::is_same_number;
 use super::monitored_call::MonitoredCall;
 use super::person_id::{Address, PersonId};
 use super::whole_call::NamedParty;
-use crate::id::{Timestamp, SessionId};
+use crate::id::{SessionId, Timestamp};
 
 /// Ended calls in the journal of a phone, which is written for each event.
 pub const RECENT_MAX: usize = 50;

@@ -111,7 +111,9 @@ impl Report {
 
     /// The phone systems whose sessions move from the node of this report to the node of `to`, if it takes users.
     pub fn yielded_to<'a>(&'a self, to: &'a Self) -> impl Iterator<Item = &'a System> {
-        let yields = |(system, reachability): &&(System, Reachability)| to.reachability(system).is_some_and(|to| reachability.yields_to(to));
+        let yields = |(system, reachability): &&(System, Reachability)| {
+            to.reachability(system).is_some_and(|to| reachability.yields_to(to))
+        };
         self.systems.iter().filter(yields).map(|(system, _)| system)
     }
 
@@ -218,7 +220,10 @@ impl Handover {
         let has_returned = |system: &System| {
             reports.iter().any(|(name, report)| {
                 let before = previous.get(name).and_then(|(_, before)| before.reachability(system));
-                matches!((before, report.reachability(system)), (Some(Reachability::Lost { .. }), Some(Reachability::Served { .. })))
+                matches!(
+                    (before, report.reachability(system)),
+                    (Some(Reachability::Lost { .. }), Some(Reachability::Served { .. }))
+                )
             })
         };
         let lost = self.local_tracks.iter().filter(|(_, track)| track.received.is_none()).map(|(system, _)| system);
@@ -235,7 +240,8 @@ impl Handover {
     pub fn successor(&self, system: &System) -> Option<&str> {
         let track = self.local_tracks.get(system).filter(|_| !mutant(Mutant::LinkLossIgnored))?;
         let takes = |(_, requested_at, report): &(_, Timestamp, &Report)| {
-            report.takes_users && report.reachability(system).is_some_and(|to| track.reachability(*requested_at).yields_to(to))
+            report.takes_users
+                && report.reachability(system).is_some_and(|to| track.reachability(*requested_at).yields_to(to))
         };
         self.others().find(takes).map(|(name, ..)| name)
     }
@@ -244,8 +250,9 @@ impl Handover {
     pub fn node_for_sign_in(&self, system: &System, now: Timestamp) -> Option<&str> {
         let rank = |reachability: Reachability| (reachability.is_served(), reachability.is_steady());
         let local_tracks = rank(self.local_tracks.get(system)?.reachability(now));
-        let is_better =
-            |report: &Report| report.takes_users && report.reachability(system).is_some_and(|to| rank(to) > local_tracks);
+        let is_better = |report: &Report| {
+            report.takes_users && report.reachability(system).is_some_and(|to| rank(to) > local_tracks)
+        };
         self.others().find(|(_, _, report)| is_better(report)).map(|(name, ..)| name)
     }
 

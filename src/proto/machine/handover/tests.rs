@@ -29,7 +29,11 @@ fn node() -> Handover {
 }
 
 fn set_link(node: &mut Handover, system: &System, is_up: bool, at: u64) {
-    node.observe(system, is_up.then_some(Contact { received: Some(Timestamp(at)), unanswered_since: None }), Timestamp(at));
+    node.observe(
+        system,
+        is_up.then_some(Contact { received: Some(Timestamp(at)), unanswered_since: None }),
+        Timestamp(at),
+    );
 }
 
 /// Both phone systems are up from 0. The office's link then goes down and up at these times.
@@ -110,10 +114,11 @@ fn a_phone_system_is_lost_when_no_link_answers() {
 
 #[test]
 fn the_hold_down_doubles_with_each_loss_and_is_forgotten() {
-    let hold_after = |times: &[u64]| match node_with_changes(times).report(true, Timestamp(u64::MAX)).reachability(&OFFICE) {
-        Some(Reachability::Served { hold_ms, .. }) => hold_ms,
-        other => panic!("{other:?}"),
-    };
+    let hold_after =
+        |times: &[u64]| match node_with_changes(times).report(true, Timestamp(u64::MAX)).reachability(&OFFICE) {
+            Some(Reachability::Served { hold_ms, .. }) => hold_ms,
+            other => panic!("{other:?}"),
+        };
     let holds = [0, 1, 2, 3, 5, 6, 100].map(|losses| hold_after(&(1..=2 * losses).collect::<Vec<_>>()));
     assert_eq!(holds, [0, 3_000, 6_000, 12_000, 48_000, 60_000, 60_000]);
     assert_eq!(hold_after(&[1, 2, 3, 4, 120_003, 120_005]), 12_000);

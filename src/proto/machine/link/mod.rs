@@ -15,8 +15,8 @@ mod tests;
 pub use contact::Contact;
 pub use heartbeat::{Beat, Heartbeat};
 pub use io::{
-    DownReason, Effect, Input, Jitter, LinkRequest, LinkState, LinkTiming, LoginRefusal, Received, SystemStatus,
-    InvokeId, Unreadable,
+    DownReason, Effect, Input, InvokeId, Jitter, LinkRequest, LinkState, LinkTiming, LoginRefusal, Received,
+    SystemStatus, Unreadable,
 };
 use lyncpin_cluster::backoff::Backoff;
 pub use open::OpenInvokes;

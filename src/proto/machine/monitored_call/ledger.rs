@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 
 use super::leg::{Departure, IDS_MAX};
 use super::part::Part;
-use super::{Check, LegReport, MonitoredCall, CallBackDecision};
+use super::{CallBackDecision, Check, LegReport, MonitoredCall};
 use crate::id::Timestamp;
 use crate::machine::call_journal::{CallEvent, Journal, OpenCall, PhoneCall};
 use crate::machine::device::is_same_number;

@@ -21,7 +21,7 @@ use serde::{Deserialize, Serialize};
 pub use self::ledger::{Draft, Ledger, journal_of_call};
 pub use self::leg::Leg;
 pub use self::tracker::PhoneTracker;
-pub use self::whole::{MonitoredCall, CallBackDecision};
+pub use self::whole::{CallBackDecision, MonitoredCall};
 use crate::id::Timestamp;
 
 /// Two links receive one step of a call within this time, unless one of them is disturbed.

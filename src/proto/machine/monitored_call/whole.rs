@@ -436,7 +436,13 @@ impl MonitoredCall {
         };
         let PhoneCall { number, name, users, .. } = held.entry.clone();
         let call = Box::new(PhoneCall { number, name, result: Some(CallResult::Missed), ..self.outline()? });
-        Some(CallBackDecision::Lost { call, users, system: self.system.clone(), is_external: true, is_revised: self.was_lost })
+        Some(CallBackDecision::Lost {
+            call,
+            users,
+            system: self.system.clone(),
+            is_external: true,
+            is_revised: self.was_lost,
+        })
     }
 
     /// The verdict for a caller whom no phone has answered. An outside caller ranks before a colleague.
@@ -468,7 +474,13 @@ impl MonitoredCall {
         let result = Some(self.unreached_result());
         let call = Box::new(PhoneCall { number, name, result, ..self.outline()? });
         let system = self.system.clone();
-        Some(CallBackDecision::Lost { call, users, system, is_external: !last.is_party_inside, is_revised: self.was_lost })
+        Some(CallBackDecision::Lost {
+            call,
+            users,
+            system,
+            is_external: !last.is_party_inside,
+            is_revised: self.was_lost,
+        })
     }
 
     /// Whether the party of `rung` was in an answered call until that phone stopped ringing.

@@ -2,7 +2,7 @@ use std::sync::Arc;
 
 use super::*;
 use crate::csta::Features;
-use crate::id::{Timestamp, SessionId};
+use crate::id::{SessionId, Timestamp};
 use crate::machine::directory::{Appearance, UserIndex};
 use crate::machine::refusal::{Refusal, TryLater};
 use crate::machine::rules;

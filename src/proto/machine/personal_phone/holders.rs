@@ -17,7 +17,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::{CallMarks, Choice, UserProfile, PhoneAccount};
+use super::{CallMarks, Choice, PhoneAccount, UserProfile};
 use crate::machine::person_id::{Address, PersonId};
 
 /// Former owners of one address whose preferences wait. Of more, the oldest are removed.

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{UserProfile, PhoneAccount};
+use super::{PhoneAccount, UserProfile};
 use crate::machine::api_token::ApiToken;
 
 /// The last sign-in at the provider.

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 
 use super::Sequence;
-use crate::id::{Timestamp, SessionId};
+use crate::id::{SessionId, Timestamp};
 use crate::machine::input::FlowId;
 use crate::machine::refusal::TryLater;
 use crate::sip::Message;

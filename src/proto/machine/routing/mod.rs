@@ -25,7 +25,7 @@ use super::dialog_kind::DialogKind;
 use super::input::FlowId;
 use super::refusal::TryLater;
 use super::rules::TIMER_F_MS;
-use crate::id::{Timestamp, SessionId};
+use crate::id::{SessionId, Timestamp};
 use crate::sip::Message;
 
 /// Messages queued for one session. The next ones are refused.

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use super::{QUEUED_MAX, Sequence};
-use crate::id::{Timestamp, SessionId};
+use crate::id::{SessionId, Timestamp};
 use crate::machine::input::FlowId;
 use crate::machine::refusal::TryLater;
 use crate::sip::Message;

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use super::queue::Queued;
 use super::{View, is_out_of_dialog};
-use crate::id::{Timestamp, SessionId};
+use crate::id::{SessionId, Timestamp};
 use crate::machine::input::FlowId;
 use crate::machine::transaction::client_branch;
 use crate::sip::transaction::branch;

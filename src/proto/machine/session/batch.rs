@@ -29,7 +29,10 @@ pub struct Batch {
 impl Batch {
     /// Whether this input may follow steps whose effects still wait. The others assume that those were carried out.
     pub fn accepts(input: &Input) -> bool {
-        matches!(input, Input::Request { .. } | Input::Response { .. } | Input::Completed { .. } | Input::PbxEvent { .. })
+        matches!(
+            input,
+            Input::Request { .. } | Input::Response { .. } | Input::Completed { .. } | Input::PbxEvent { .. }
+        )
     }
 
     /// Adds a step. `commit_ms`: the duration of the session's last commit.

@@ -7,7 +7,7 @@ use super::{CALLS_ENDED_MAX, MONITORS_MAX, Session};
 use crate::machine::call::CALLS_MAX;
 use crate::machine::effect::Effect;
 use crate::machine::outbox::{InFlight, Lane, Outgoing, UNANSWERED_MAX, WAITING_MAX};
-use crate::machine::transaction::{OpenRequest, CSeqOrder};
+use crate::machine::transaction::{CSeqOrder, OpenRequest};
 
 /// An invariant of [`Session`] that does not hold. The text states the invariant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -65,7 +65,10 @@ impl Session {
             (self.are_commands_recorded(), V::CommandNotRecorded),
             (effects.iter().all(|effect| self.is_open_if_command(effect)), V::CommandNotOpen),
             (self.are_service_ids_unique(), V::IdTwice),
-            (pbx.is_ready() || self.pending_commands.iter().all(|pending| pending.is_unresolved), V::AnswerAwaitedWithoutLink),
+            (
+                pbx.is_ready() || self.pending_commands.iter().all(|pending| pending.is_unresolved),
+                V::AnswerAwaitedWithoutLink,
+            ),
             (!pbx.is_monitored() || (pbx.is_ready() && !self.monitors.is_empty()), V::StrayMonitor),
             (!pbx.has_early() || self.is_placing_call(), V::EventsHeldWithoutCommand),
             (self.calls_began.keys().eq(self.calls.0.keys()), V::CallTimesDiffer),
@@ -79,8 +82,7 @@ impl Session {
     }
 
     fn are_requests_open_once(&self) -> bool {
-        let has_response =
-            |open: &OpenRequest| self.answered.find(open).or(self.queries.answered.find(open)).is_some();
+        let has_response = |open: &OpenRequest| self.answered.find(open).or(self.queries.answered.find(open)).is_some();
         let sent = self.pending_commands.iter().map(|pending| &pending.open);
         let all = sent.chain(self.waiting.iter().map(|waiting| &waiting.open));
         let mut numbers = BTreeSet::new();
@@ -98,7 +100,11 @@ impl Session {
     fn is_open_if_command(&self, effect: &Effect) -> bool {
         match effect {
             Effect::Invoke { request_id, service, .. } if service.changes_world() => {
-                self.is_to_be_recorded && self.pending_commands.iter().any(|pending| pending.request_id == *request_id && !pending.is_unresolved)
+                self.is_to_be_recorded
+                    && self
+                        .pending_commands
+                        .iter()
+                        .any(|pending| pending.request_id == *request_id && !pending.is_unresolved)
             }
             _ => true,
         }
@@ -106,7 +112,9 @@ impl Session {
 
     fn are_service_ids_unique(&self) -> bool {
         let mut ids = BTreeSet::new();
-        self.pending_commands.iter().all(|pending| ids.insert(pending.request_id.0) && !self.pbx.is_ours(pending.request_id))
+        self.pending_commands
+            .iter()
+            .all(|pending| ids.insert(pending.request_id.0) && !self.pbx.is_ours(pending.request_id))
     }
 
     fn are_cseqs_in_order(&self) -> bool {

@@ -53,7 +53,7 @@ use super::profile::Profile;
 use super::rules::SessionConfig;
 use super::transaction::{AnsweredRing, OpenRequest};
 use crate::csta::{ConnectionId, Failure, Service};
-use crate::id::{Timestamp, SessionId};
+use crate::id::{SessionId, Timestamp};
 use crate::machine::service_request::RequestId;
 
 /// The longest delay between two nodes' copies of an event that a switchover allows for.

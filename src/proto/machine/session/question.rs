@@ -15,12 +15,12 @@
 
 use serde::{Serialize, Serializer};
 
-use super::{PendingCommand, Context, Session, Waiting};
+use super::{Context, PendingCommand, Session, Waiting};
 use crate::csta::{Failure, Outcome};
 use crate::machine::effect::Effect;
 use crate::machine::input::FlowId;
 use crate::machine::service_request::LinkFailed;
-use crate::machine::transaction::{AnsweredRing, OpenRequest, CSeqOrder, RemoteCSeq, fingerprint};
+use crate::machine::transaction::{AnsweredRing, CSeqOrder, OpenRequest, RemoteCSeq, fingerprint};
 use crate::sip::Message;
 
 /// The queries so far. Not part of the record.

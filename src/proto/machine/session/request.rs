@@ -24,7 +24,9 @@ use crate::machine::input::FlowId;
 use crate::machine::media;
 use crate::machine::refusal::TryLater;
 use crate::machine::session_timer::RequestedTimer;
-use crate::machine::transaction::{AnswerBody, Answered, OpenRequest, CSeqOrder, RemoteCSeq, ReplyPath, Retransmission};
+use crate::machine::transaction::{
+    AnswerBody, Answered, CSeqOrder, OpenRequest, RemoteCSeq, ReplyPath, Retransmission,
+};
 use crate::sip::transaction::branch;
 use crate::sip::{Message, reason_of};
 

@@ -6,7 +6,7 @@
 use super::pbx::{Coverage, hide_trunk};
 use super::request::{reply, xml};
 use super::snapshot::no_such_call;
-use super::{PendingCommand, Context, MONITORS_MAX, Monitor, Session, Waiting};
+use super::{Context, MONITORS_MAX, Monitor, PendingCommand, Session, Waiting};
 use crate::csta::{ConnectionId, FORWARDING_TYPES, Failure, Features, MonitorObject, Outcome, Payload, Service};
 use crate::id::Timestamp;
 use crate::machine::call::CALLS_MAX;
@@ -60,8 +60,11 @@ impl Session {
     }
 
     pub(in crate::machine) fn status_body(&self, cx: Context<'_>, namespace: &str) -> String {
-        let system_status =
-            if self.pbx.is_down_longer_than(cx.config.status_grace_ms, cx.now) { "partiallyDisabled" } else { "normal" };
+        let system_status = if self.pbx.is_down_longer_than(cx.config.status_grace_ms, cx.now) {
+            "partiallyDisabled"
+        } else {
+            "normal"
+        };
         xml(&Payload::Outcome(Outcome::RequestSystemStatus { system_status: system_status.into() }), namespace)
     }
 
@@ -190,7 +193,9 @@ impl Session {
     fn note_repeatable(&mut self, request_id: RequestId, service: Service) {
         if matches!(service, Service::MakeCall { .. } | Service::SetForwarding { .. } | Service::SetDoNotDisturb { .. })
         {
-            self.pbx.repeatable.retain(|(earlier, _)| self.pending_commands.iter().any(|pending| pending.request_id == *earlier));
+            self.pbx
+                .repeatable
+                .retain(|(earlier, _)| self.pending_commands.iter().any(|pending| pending.request_id == *earlier));
             self.pbx.repeatable.push((request_id, service));
         }
     }
@@ -328,7 +333,9 @@ impl Session {
         }
         self.pbx.repeatable.retain(|(open, _)| *open != request_id);
         self.pbx.repeatable.shrink_to_fit();
-        let Some(at) = self.pending_commands.iter().position(|pending| pending.request_id == request_id) else { return };
+        let Some(at) = self.pending_commands.iter().position(|pending| pending.request_id == request_id) else {
+            return;
+        };
         if self.pending_commands[at].open.is_query {
             let pending = self.pending_commands.remove(at);
             return self.on_query_completed(cx, &pending, result, effects);
@@ -341,7 +348,9 @@ impl Session {
             }
             // The call may have been placed all the same. Its events or a snapshot show that.
             Ok(Outcome::Failed(failure))
-                if failure.is_uncertain() && self.pending_commands[at].number().is_some() && self.pbx.is_monitored() =>
+                if failure.is_uncertain()
+                    && self.pending_commands[at].number().is_some()
+                    && self.pbx.is_monitored() =>
             {
                 self.pending_commands[at].is_unresolved = true;
                 self.pbx.failed_without_reason = Some(request_id);

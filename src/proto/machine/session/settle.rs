@@ -13,7 +13,7 @@ use lyncpin_cluster::mutant::{Mutant, mutant};
 
 use super::pbx::Snapshot;
 use super::service::{is_about_no_call, note_failure, refusal};
-use super::{PendingCommand, Context, Session};
+use super::{Context, PendingCommand, Session};
 use crate::csta::{ConnectionId, DeviceRef, Failure, LocalState, Outcome, Service};
 use crate::machine::call::Call;
 use crate::machine::dial_plan::Origin;
@@ -178,7 +178,8 @@ impl Session {
                 resolution = Resolution::Undecided;
             }
 
-            effects.push(Effect::Note(Note::Resolved { service: pending.service.name(), resolution: resolution.label() }));
+            effects
+                .push(Effect::Note(Note::Resolved { service: pending.service.name(), resolution: resolution.label() }));
             match resolution {
                 Resolution::Done(outcome) => self.answer_pending(cx, &pending, outcome, effects),
                 Resolution::NotExecuted => {
@@ -290,13 +291,18 @@ impl Session {
             pending.is_unresolved = true;
         }
         self.pbx.timed_out = Vec::new();
-        let queries: Vec<PendingCommand> = self.pending_commands.extract_if(.., |pending| !pending.service.changes_world()).collect();
+        let queries: Vec<PendingCommand> =
+            self.pending_commands.extract_if(.., |pending| !pending.service.changes_world()).collect();
         for mut pending in queries {
             if self.pbx.is_ready() && is_about_no_call(&pending.service) {
                 pending.request_id = self.next_request_id(cx, &pending.open);
                 pending.is_unresolved = false;
                 let deadline = cx.now.after_ms(cx.config.request_timeout_ms);
-                effects.push(Effect::Invoke { request_id: pending.request_id, service: pending.service.clone(), deadline });
+                effects.push(Effect::Invoke {
+                    request_id: pending.request_id,
+                    service: pending.service.clone(),
+                    deadline,
+                });
                 self.pending_commands.push(pending);
             } else {
                 let failure = Outcome::Failed(Failure::resource_out_of_service());
@@ -307,7 +313,8 @@ impl Session {
 
     /// No snapshot is available: the response reports the result of the command as unknown.
     pub(super) fn resolve_without_snapshot(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
-        let unresolved: Vec<PendingCommand> = self.pending_commands.extract_if(.., |pending| pending.is_unresolved).collect();
+        let unresolved: Vec<PendingCommand> =
+            self.pending_commands.extract_if(.., |pending| pending.is_unresolved).collect();
         for pending in unresolved {
             self.answer_504(cx, &pending, effects);
         }
@@ -333,7 +340,8 @@ impl Session {
     }
 
     pub(super) fn tick_pending(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
-        let due: Vec<PendingCommand> = self.pending_commands.extract_if(.., |pending| cx.now >= pending.answer_by).collect();
+        let due: Vec<PendingCommand> =
+            self.pending_commands.extract_if(.., |pending| cx.now >= pending.answer_by).collect();
         for pending in &due {
             self.answer_504(cx, pending, effects);
         }
@@ -374,7 +382,9 @@ impl Session {
             }
             Service::ClearCall { call } => Resolution::done_if(state(call).is_none(), Outcome::ClearCall),
             Service::HoldCall { call } => Resolution::done_if(state(call) == Some(Hold), Outcome::HoldCall),
-            Service::RetrieveCall { call } => Resolution::done_if(state(call) == Some(Connected), Outcome::RetrieveCall),
+            Service::RetrieveCall { call } => {
+                Resolution::done_if(state(call) == Some(Connected), Outcome::RetrieveCall)
+            }
             Service::AlternateCall { held, .. } => {
                 Resolution::done_if(state(held) == Some(Connected), Outcome::AlternateCall)
             }

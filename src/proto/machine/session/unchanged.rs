@@ -72,7 +72,10 @@ impl Session {
 
     /// No request of the client is open, and nothing waits to be sent to it.
     pub(super) fn is_quiet(&self) -> bool {
-        self.pending_commands.is_empty() && self.waiting.is_empty() && self.outbox.is_quiet() && self.outbox.lane == Lane::Idle
+        self.pending_commands.is_empty()
+            && self.waiting.is_empty()
+            && self.outbox.is_quiet()
+            && self.outbox.lane == Lane::Idle
     }
 
     fn phone(&self) -> Phone {

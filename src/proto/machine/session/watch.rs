@@ -1,7 +1,7 @@
 //! A watch is a session without a client. It only follows the calls of a phone, and moves between nodes like any session.
 
 use super::{Monitor, Session};
-use crate::id::{Timestamp, SessionId, WATCH_PREFIX};
+use crate::id::{SessionId, Timestamp, WATCH_PREFIX};
 use crate::machine::dialog::Dialog;
 use crate::machine::directory::Appearance;
 use crate::machine::profile::{Profile, is_phone_page};

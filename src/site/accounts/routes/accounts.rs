@@ -5,7 +5,7 @@ use axum::{Extension, Json};
 use lyncpin_admin::Failure;
 use lyncpin_admin::auth::identity::Identity;
 use lyncpin_admin::auth::password::hash_of;
-use lyncpin_admin::backend::{Backend, ApiError};
+use lyncpin_admin::backend::{ApiError, Backend};
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Executed, Failed, Refused};

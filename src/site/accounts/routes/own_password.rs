@@ -78,8 +78,14 @@ async fn change(
 ) -> Result<Done, ErrorResponse> {
     let sign_in = match proof {
         Proof::SignIn(sign_in) => sign_in,
-        Proof::Domain(_) => return Err(phone_error_response(StatusCode::CONFLICT, PhoneErrorCode::DomainPassword).into()),
-        _ => return Err(error_response(StatusCode::CONFLICT, "this request was not signed in with name and password").into()),
+        Proof::Domain(_) => {
+            return Err(phone_error_response(StatusCode::CONFLICT, PhoneErrorCode::DomainPassword).into());
+        }
+        _ => {
+            return Err(
+                error_response(StatusCode::CONFLICT, "this request was not signed in with name and password").into()
+            );
+        }
     };
     let by = Guesser { from: from.ip(), page: Page::Admin };
     let (account, hash) = passwords.check(&state.slot(), by, &name).await?;

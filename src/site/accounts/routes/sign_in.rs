@@ -12,7 +12,7 @@ use lyncpin_admin::Failure;
 use lyncpin_admin::auth::guesses::{Guesser, Page};
 use lyncpin_admin::auth::identity::{Identity, new_token, unauthorized};
 use lyncpin_admin::auth::password::PasswordCheck;
-use lyncpin_admin::backend::{Backend, ApiError};
+use lyncpin_admin::backend::{ApiError, Backend};
 use lyncpin_admin::http::Caller;
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
 use lyncpin_admin::http::response::error_response;
@@ -241,7 +241,9 @@ fn fresh_token() -> Result<(String, String), ApiError> {
 )]
 async fn sign_out(State(state): Shared, Extension(identity): Extension<Identity>) -> Result<Done, ErrorResponse> {
     let Some(id) = identity.proof.sign_in().map(str::to_owned) else {
-        return Err(error_response(StatusCode::CONFLICT, "this request was not signed in with name and password").into());
+        return Err(
+            error_response(StatusCode::CONFLICT, "this request was not signed in with name and password").into()
+        );
     };
     SiteAccounts::of(&*state.backend())?.change(|book| book.end_sign_in(&id)).await?;
     Ok(Done::new("signed out"))

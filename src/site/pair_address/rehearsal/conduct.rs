@@ -15,7 +15,7 @@ use tokio::time::{Instant, sleep};
 
 use super::clients::{Clients, FrontEnd, reach_front_ends};
 use super::ways::AccessPath;
-use super::{Failure, FailoverTest, Roles};
+use super::{FailoverTest, Failure, Roles};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// For the next page, and for an answer of Lync. Users may be without service meanwhile.
@@ -43,7 +43,12 @@ impl FailoverTest {
     }
 
     /// `judged`: the node that fails the failover test if this step fails.
-    async fn request<T: DeserializeOwned>(&self, node: &str, step: FailoverTestStep, judged: &str) -> Result<T, Failure> {
+    async fn request<T: DeserializeOwned>(
+        &self,
+        node: &str,
+        step: FailoverTestStep,
+        judged: &str,
+    ) -> Result<T, Failure> {
         let answer: Result<Result<T, ApiError>, ApiError> = if node == self.name {
             serde_json::from_value(self.answer(step).await).map_err(ApiError::failed)
         } else {
@@ -79,7 +84,8 @@ impl FailoverTest {
             let cause = format!(
                 "{pages} could not reach it, such as from {client} to {listener}; check its firewall and routes"
             );
-            let blocked_ways = missing.difference(&closed).filter_map(|page| self.access_paths.taken_by(page)).collect();
+            let blocked_ways =
+                missing.difference(&closed).filter_map(|page| self.access_paths.taken_by(page)).collect();
             return Err(Failure { blocked_ways, ..Failure::new(standby, cause) });
         }
 

@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use lyncpin_admin::feature::{Context, Feature};
 use lyncpin_admin::view::WayView;
-use lyncpin_admin::{ClusterView, Done, HealthStatus, NodeCommand, NodeView, ApiError, Redundancy, ServiceView};
+use lyncpin_admin::{ApiError, ClusterView, Done, HealthStatus, NodeCommand, NodeView, Redundancy, ServiceView};
 use lyncpin_node::history::{Entry, Kind};
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_node::store::site::{Edit, EditError};
@@ -504,7 +504,14 @@ mod tests {
         let node = |(id, version): (u64, &str)| {
             let service = Some(ServiceView { is_ready: true, ..ServiceView::default() });
             let message = Some(NodeView { version: version.to_owned(), service, ..NodeView::default() });
-            SeenNode { id, name: format!("node{id}"), role: "data".into(), address: String::new(), lag: Some(0), status: message }
+            SeenNode {
+                id,
+                name: format!("node{id}"),
+                role: "data".into(),
+                address: String::new(),
+                lag: Some(0),
+                status: message,
+            }
         };
         let nodes = (1..).zip(["0.10.0", "0.9.0"]).map(node).collect();
         let cluster = ClusterView { nodes, spare_failures: 1, ..ClusterView::default() };

@@ -135,9 +135,10 @@ impl AccessPaths {
             ports: listeners.iter().map(|listener| listener.port).collect(),
         };
         let mut places = BTreeMap::new();
-        for (path, listeners) in
-            [(AccessPath::PhonePage, &config.phone_page.listen), (AccessPath::AdminPage, &shared_admin_listeners(config))]
-        {
+        for (path, listeners) in [
+            (AccessPath::PhonePage, &config.phone_page.listen),
+            (AccessPath::AdminPage, &shared_admin_listeners(config)),
+        ] {
             if !listeners.is_empty() {
                 places.insert(path, place(listeners));
             }

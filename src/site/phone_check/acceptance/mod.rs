@@ -13,7 +13,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use lyncpin_admin::feature::{Context, Feature};
-use lyncpin_admin::{Done, ApiError, Trouble};
+use lyncpin_admin::{ApiError, Done, Trouble};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::personal_phone::choice;
 use lyncpin_node::actor::worker_threads::WorkerThreads;

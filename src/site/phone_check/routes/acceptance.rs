@@ -10,7 +10,7 @@ use lyncpin_admin::routes::responses::{Executed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
 use lyncpin_admin::view::role::Role;
-use lyncpin_admin::{Done, ApiError};
+use lyncpin_admin::{ApiError, Done};
 use lyncpin_node::trace::masked;
 use utoipa_axum::routes;
 

@@ -57,7 +57,10 @@ async fn record(
     JsonBody(RecordingRequest { for_s }): JsonBody<RecordingRequest>,
 ) -> Result<Response, ApiError> {
     if !(1..=RECORDING_S_MAX).contains(&for_s) {
-        return Ok(error_response(StatusCode::BAD_REQUEST, format!("expected a time from 1 to {RECORDING_S_MAX} seconds")));
+        return Ok(error_response(
+            StatusCode::BAD_REQUEST,
+            format!("expected a time from 1 to {RECORDING_S_MAX} seconds"),
+        ));
     }
     let recording = begin(&*PhoneCheck::running(&*state.backend())?, &link, for_s)?;
     let kind = [(header::CONTENT_TYPE, "application/x-ndjson"), (header::CACHE_CONTROL, "no-store")];

@@ -12,7 +12,7 @@ use lyncpin_cluster::backoff::Backoff;
 use lyncpin_node::calls::{PhoneCall, call_back_key};
 use lyncpin_node::runtime::spawn_task;
 use lyncpin_node::store::site::Edit;
-use lyncpin_proto::machine::call_back::{CONVERSATION_MS, CallBack, Owner, Closing};
+use lyncpin_proto::machine::call_back::{CONVERSATION_MS, CallBack, Closing, Owner};
 use lyncpin_proto::machine::call_journal::result::CallResult;
 use lyncpin_proto::machine::party::is_uncertain;
 use lyncpin_proto::machine::person_id::Address;
@@ -215,7 +215,11 @@ impl PhonePage {
     }
 
     /// Closes the calls that this person has only as the front desk, and that began until this time.
-    pub(in crate::phone_page) async fn close_for_front_desk(&self, user: &str, until_ms: u64) -> Result<(), PhoneError> {
+    pub(in crate::phone_page) async fn close_for_front_desk(
+        &self,
+        user: &str,
+        until_ms: u64,
+    ) -> Result<(), PhoneError> {
         let teams = self.teams_of(user);
         let mut meant = self.call_backs.lock().all();
         meant.retain(|one| one.is_pending() && teams.owe_as_front_desk(one) && one.call.started_ms <= until_ms);
@@ -244,9 +248,7 @@ impl PhonePage {
             return Err(PhoneErrorCode::CallEnded.refused());
         };
         let mut meant = self.call_backs_of_contact(number);
-        meant.retain(|one| {
-            one.call.key != last.call.key && one.closed_ms.is_some() && one.closed_ms == last.closed_ms
-        });
+        meant.retain(|one| one.call.key != last.call.key && one.closed_ms.is_some() && one.closed_ms == last.closed_ms);
         meant.push(last);
         let now_ms = self.node.clock.now().0;
         self.change_call_backs(&meant, &|one| one.reopen(now_ms)).await

@@ -6,7 +6,7 @@ use lyncpin_admin::routes::responses::{Responses, documented_error};
 use utoipa::{IntoParams, IntoResponses};
 
 use crate::accounts::phone_problem::{PhoneErrorCode, phone_error_response};
-use crate::phone_page::phone_order::{PhoneCommandError, PhoneAction, CommandRequest};
+use crate::phone_page::phone_order::{CommandRequest, PhoneAction, PhoneCommandError};
 
 pub(crate) const ID_HEADER: &str = "lyncpin-command-id";
 pub(crate) const DEADLINE_HEADER: &str = "lyncpin-deadline";
@@ -75,8 +75,12 @@ fn is_command_id(id: &str) -> bool {
 /// Only a client that sends deadlines receives the statuses after which it may send a copy.
 pub(crate) fn command_error_response(error: PhoneCommandError, has_deadline: bool) -> Response {
     match error {
-        PhoneCommandError::Late if has_deadline => phone_error_response(StatusCode::PRECONDITION_FAILED, PhoneErrorCode::Late),
-        PhoneCommandError::Unanswered if has_deadline => phone_error_response(StatusCode::BAD_GATEWAY, PhoneErrorCode::NodeSilent),
+        PhoneCommandError::Late if has_deadline => {
+            phone_error_response(StatusCode::PRECONDITION_FAILED, PhoneErrorCode::Late)
+        }
+        PhoneCommandError::Unanswered if has_deadline => {
+            phone_error_response(StatusCode::BAD_GATEWAY, PhoneErrorCode::NodeSilent)
+        }
         error => error.into_response(),
     }
 }

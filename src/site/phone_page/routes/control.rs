@@ -27,7 +27,7 @@ use super::number::NumberSource;
 use super::state::{PhoneState, Shared};
 use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode};
 use crate::phone_page::PhonePage;
-use crate::phone_page::phone_order::{PhoneAction, CommandRequest};
+use crate::phone_page::phone_order::{CommandRequest, PhoneAction};
 use crate::phone_page::phone_view::{AppearanceView, PeopleView, PhoneCommand, PhoneView};
 
 /// People in one answer of the phone book.

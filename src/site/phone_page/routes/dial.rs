@@ -78,7 +78,10 @@ async fn dial(
 ) -> Response {
     let key = headers.get("idempotency-key").map(|key| key.as_bytes());
     if key.is_some_and(|key| !(1..=KEY_BYTES_MAX).contains(&key.len())) {
-        return error_response(StatusCode::BAD_REQUEST, format!("Idempotency-Key must have 1 to {KEY_BYTES_MAX} bytes"));
+        return error_response(
+            StatusCode::BAD_REQUEST,
+            format!("Idempotency-Key must have 1 to {KEY_BYTES_MAX} bytes"),
+        );
     }
     let key = key.map(|key| DialKey { id: fingerprint(key), request: fingerprint(&[number.as_bytes(), key].concat()) });
 

@@ -27,7 +27,7 @@ use utoipa_axum::routes;
 use super::identity::Owner;
 use super::state::{PhoneState, Shared};
 use crate::phone_page::people::PeopleChanges;
-use crate::phone_page::phone_order::{NodeTime, PhoneAction, CommandRequest};
+use crate::phone_page::phone_order::{CommandRequest, NodeTime, PhoneAction};
 use crate::phone_page::phone_view::{PhoneCommand, PhoneView};
 
 /// Sent after this time without a change, so that a page notices a frozen node.
@@ -75,9 +75,9 @@ impl Following {
         let page = self.state.page();
         let user = self.owner.user.clone();
         // Err: the next poll reads them.
-        spawn_task(
-            async move { page?.submit_anywhere(&user, CommandRequest { action, id: None, deadline, call: None }).await },
-        );
+        spawn_task(async move {
+            page?.submit_anywhere(&user, CommandRequest { action, id: None, deadline, call: None }).await
+        });
     }
 
     /// Waits for a change, and returns whether it is one of the phone.

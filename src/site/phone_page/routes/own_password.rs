@@ -14,7 +14,7 @@ use lyncpin_admin::routes::table::RouteTable;
 use lyncpin_admin::view::Done;
 use lyncpin_admin::view::role::Role;
 use lyncpin_node::logging::AUDIT;
-use lyncpin_proto::machine::personal_phone::{UserProfile, PhoneAccount};
+use lyncpin_proto::machine::personal_phone::{PhoneAccount, UserProfile};
 use tracing::info;
 use utoipa_axum::routes;
 

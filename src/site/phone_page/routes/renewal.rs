@@ -15,7 +15,7 @@ use lyncpin_admin::{Done, Role};
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::logging::AUDIT;
 use lyncpin_proto::machine::person_id::Address;
-use lyncpin_proto::machine::personal_phone::{UserProfile, PhoneAccount, SIGN_IN_MAX_MS};
+use lyncpin_proto::machine::personal_phone::{PhoneAccount, SIGN_IN_MAX_MS, UserProfile};
 use lyncpin_users::active_directory::NameKind;
 use serde::{Deserialize, Serialize};
 use tracing::info;

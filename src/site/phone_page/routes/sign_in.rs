@@ -31,7 +31,7 @@ use lyncpin_proto::machine::access::{AccountStatus, Action, Credential, Denial, 
 use lyncpin_proto::machine::attempts::Repeats;
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::personal_phone::provided::Provided;
-use lyncpin_proto::machine::personal_phone::{UserProfile, PhoneAccount, PhoneSignIn};
+use lyncpin_proto::machine::personal_phone::{PhoneAccount, PhoneSignIn, UserProfile};
 use lyncpin_users::active_directory::{LogOn, NotSignedIn, Person, Refusal};
 use tracing::{info, warn};
 use utoipa_axum::routes;

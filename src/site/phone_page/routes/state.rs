@@ -51,11 +51,7 @@ impl PhoneState {
         Ok(self.page()?.client(user)?.watch())
     }
 
-    pub(super) async fn change(
-        &self,
-        user: &str,
-        change: impl Fn(&mut UserProfile) + Sync,
-    ) -> Result<(), PhoneError> {
+    pub(super) async fn change(&self, user: &str, change: impl Fn(&mut UserProfile) + Sync) -> Result<(), PhoneError> {
         self.page()?.change_record(user, change).await.map_err(|error| PhoneErrorCode::NotStored.because(error.reason))
     }
 

@@ -18,7 +18,7 @@ use lyncpin_proto::machine::transaction::fingerprint;
 use tokio::sync::Mutex;
 
 use self::name::TypedName;
-pub use self::person::{Person, DomainAccountStatus};
+pub use self::person::{DomainAccountStatus, Person};
 pub use self::provided::NameKind;
 pub(crate) use self::server::Answer;
 use self::server::{LAST_RESPONSE_TIMEOUT, Servers, guarded};
@@ -146,7 +146,9 @@ impl DomainAccounts {
             DomainAccountStatus::Enabled | DomainAccountStatus::PartlyKnown => {}
             DomainAccountStatus::Disabled => return refused(LogOn::Disabled),
             DomainAccountStatus::Expired => return refused(LogOn::Expired),
-            DomainAccountStatus::Hidden(attribute) => return Err(Refusal::Hidden { id: person.account.id, account, attribute }),
+            DomainAccountStatus::Hidden(attribute) => {
+                return Err(Refusal::Hidden { id: person.account.id, account, attribute });
+            }
         }
         if !groups.is_empty() && person.account.groups.is_empty() {
             return Err(NotSignedIn::NoGroup { account }.into());

@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::super::cause::{Cause, NotRead};
 use super::super::connection::check_reachable;
 use super::server::guarded;
-use super::{DomainAccounts, DomainAccountStatus};
+use super::{DomainAccountStatus, DomainAccounts};
 
 /// For each domain controller.
 const REACH_TIMEOUT: Duration = Duration::from_secs(10);

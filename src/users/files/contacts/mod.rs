@@ -12,7 +12,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use lyncpin_node::memory_limit::{FILE_CONTACT, ListSize, Room};
-use lyncpin_proto::config::{Config, Encoding, Diagnostic};
+use lyncpin_proto::config::{Config, Diagnostic, Encoding};
 use lyncpin_proto::machine::dial_plan::DialPlan;
 use lyncpin_proto::machine::directory::USERS_MAX;
 use lyncpin_proto::machine::phone_book::Contact;

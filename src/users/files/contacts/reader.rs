@@ -232,7 +232,8 @@ impl Reader<'_> {
         let Some(kept) = before_pin(&number.text) else { return number.text.trim().to_owned() };
         let diagnostic = Diagnostic::warning("contact_pin", "phone").value(format!("{kept:?}")).at(Some(number.line));
         let reason = "the keys after this number are left out, because everybody can read the phone book";
-        let diagnostic = diagnostic.allowed(format!("{reason} (contact {name:?})")).remedy("dial a PIN with the keypad");
+        let diagnostic =
+            diagnostic.allowed(format!("{reason} (contact {name:?})")).remedy("dial a PIN with the keypad");
         self.file.warnings.push(Diagnostic { column: number.column, ..diagnostic });
         kept
     }
@@ -269,7 +270,8 @@ fn merge(contact: &mut Contact, person: &Person, mut numbers: Vec<String>) -> Op
     contact.numbers.extend(numbers);
     if let Some(number) = surplus.first() {
         let diagnostic = Diagnostic::warning("contact_numbers", "phone").value(format!("{number:?}"));
-        let diagnostic = diagnostic.allowed(format!("a contact has at most {NUMBERS_MAX} numbers, so the rest is left out"));
+        let diagnostic =
+            diagnostic.allowed(format!("a contact has at most {NUMBERS_MAX} numbers, so the rest is left out"));
         return Some(diagnostic.remedy("make a second contact of them"));
     }
 

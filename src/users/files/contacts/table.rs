@@ -140,11 +140,14 @@ impl<'t> ContactTable<'t> {
 
         if self.unread.has_prefix(record) {
             for part in numbers.extract_if(.., |number| !number.text.starts_with('+')) {
+                let diagnostic = Diagnostic::warning("contact_prefix", "phone")
+                    .at(Some(part.line))
+                    .value(format!("{:?}", part.text));
                 let diagnostic =
-                    Diagnostic::warning("contact_prefix", "phone").at(Some(part.line)).value(format!("{:?}", part.text));
-                let diagnostic = diagnostic.allowed("this number is left out, because its prefix may be in another column");
-                warnings
-                    .push(diagnostic.remedy("write each complete number in one cell, and remove the column of prefixes"));
+                    diagnostic.allowed("this number is left out, because its prefix may be in another column");
+                warnings.push(
+                    diagnostic.remedy("write each complete number in one cell, and remove the column of prefixes"),
+                );
             }
         }
 

@@ -182,7 +182,8 @@ mod tests {
         let read = import("users.csv", users_of(file, None).unwrap().table.as_bytes(), 100);
         let [(alice, person)] = &read.users[..] else { panic!("{read:?}") };
         assert_eq!((alice.device.as_str(), person.name.as_str()), ("5101", "Weiß, \"Zoë\""));
-        let faults: Vec<_> = read.diagnostics.iter().map(|diagnostic| (diagnostic.line, diagnostic.key.as_str())).collect();
+        let faults: Vec<_> =
+            read.diagnostics.iter().map(|diagnostic| (diagnostic.line, diagnostic.key.as_str())).collect();
         assert_eq!(faults, [(Some(5), "entry"), (Some(5), "sip")]);
     }
 

@@ -13,8 +13,8 @@ use lyncpin_proto::text::plural::counted;
 use super::plan::{PresentList, key};
 use crate::files::{ImportedRow, is_generated, unused_address};
 use crate::identity::{
-    Answer, Comparison, Description, Extent, Key, MatchResult, Person, IdentityConflict, Resemblances, Rows, InheritedData, WithoutRow,
-    compare, remove_misplaced_ids,
+    Answer, Comparison, Description, Extent, IdentityConflict, InheritedData, Key, MatchResult, Person, Resemblances,
+    Rows, WithoutRow, compare, remove_misplaced_ids,
 };
 use crate::source_rows::SourceRow;
 
@@ -215,8 +215,12 @@ impl Sides {
             let address = entry.address();
             sides.sips.entry(address.clone()).or_insert_with(|| entry.user.appearance.sip.clone());
             let inherited_data = (list.inherited_data_at)(&address);
-            let person =
-                people.entry(address.clone()).or_insert(Person { address, inherited_data, without_row, ..Person::default() });
+            let person = people.entry(address.clone()).or_insert(Person {
+                address,
+                inherited_data,
+                without_row,
+                ..Person::default()
+            });
             if entry.source != Source::Manual {
                 person.inherited_data = InheritedData::Nothing;
                 person.without_row = WithoutRow::CannotWait;
@@ -281,7 +285,10 @@ impl Sides {
             let row = &rows[self.positions[groups[0]][0]];
             let is_move_by_name =
                 !row.is_skipped() && !before.shares_phone(now) && before.shared_key(now) == Some(Key::Name);
-            if is_move_by_name && person.without_row == WithoutRow::KeepsOtherPhones && person.inherited_data != InheritedData::Nothing {
+            if is_move_by_name
+                && person.without_row == WithoutRow::KeepsOtherPhones
+                && person.inherited_data != InheritedData::Nothing
+            {
                 let warning = Diagnostic::warning("moved_by_name", "name")
                     .at(row.line)
                     .allowed(format!("a listed person has this name, and moves to this phone: {before}"))

@@ -24,7 +24,9 @@ use crate::feature::Users;
 use crate::files::{
     Absent, Appearance, CUT_OFF, ImportRules, ImportedRow, Loss, USERS_LOST, import_rows, is_generated, word_for_phone,
 };
-use crate::identity::{Answer, AnswerError, Answers, Description, Extent, IdentityConflict, InheritedData, first_names};
+use crate::identity::{
+    Answer, AnswerError, Answers, Description, Extent, IdentityConflict, InheritedData, first_names,
+};
 use crate::machine::UserImport;
 use crate::records::{BLOCKED, LEAVERS};
 use crate::source_rows::{self, SourceRow};
@@ -583,10 +585,12 @@ impl Diff<'_> {
             loss = Some(Loss { before, after: before.saturating_sub(removed) });
         }
         let loss = if terms.accept_loss { None } else { loss.map(held_back) };
-        let cut_off = diagnostics.extract_if(.., |diagnostic| diagnostic.rule == CUT_OFF).next().filter(|_| terms.replace);
+        let cut_off =
+            diagnostics.extract_if(.., |diagnostic| diagnostic.rule == CUT_OFF).next().filter(|_| terms.replace);
         let obstacle = after.too_large(new, changed, terms.voters).or(cut_off).or(loss);
 
-        let (faults, warnings): (Vec<&Diagnostic>, Vec<&Diagnostic>) = diagnostics.iter().partition(|one| one.is_fault());
+        let (faults, warnings): (Vec<&Diagnostic>, Vec<&Diagnostic>) =
+            diagnostics.iter().partition(|one| one.is_fault());
         let skipped = skipped(self.skipped.len());
         let urgent = faults.iter().copied().chain(&obstacle).chain(&skipped).chain(&self.overruling);
         let diagnostics = urgent.chain(warnings).chain(&self.sharing);

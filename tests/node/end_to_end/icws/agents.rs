@@ -88,7 +88,10 @@ fn each_party_of_a_conference_acts_for_itself_only() {
         let has_all = |view: &CallView| view.call(&theirs[0]).filter(|call| call.parties.len() == 3).map(drop);
         bob.until(PATIENCE, has_all).await.expect("a guest sees the others");
         let asked = async |name: &str| {
-            site.count(|description| matches!(description, Occurrence::Service { service, .. } if service.name() == name)).await
+            site.count(
+                |description| matches!(description, Occurrence::Service { service, .. } if service.name() == name),
+            )
+            .await
         };
         let own = at(&theirs[0], bob);
         does(bob, Service::GenerateDigits { connection: own.clone(), characters: "1".into() }).await;

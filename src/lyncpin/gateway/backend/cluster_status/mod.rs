@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 use futures_util::future::BoxFuture;
 use lyncpin_admin::feature::status::{PEER_WAIT, PublishedStatus, refresh};
 use lyncpin_admin::{
-    Backend, ClusterView, Done, NodeView, ApiError, Readiness, Refusal, RefusalView, SeenNode, ServiceView,
+    ApiError, Backend, ClusterView, Done, NodeView, Readiness, Refusal, RefusalView, SeenNode, ServiceView,
     TakeoverView, missing_links, stop,
 };
 use lyncpin_node::actor::node::last_takeover::Takeover;

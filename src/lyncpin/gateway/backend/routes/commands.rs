@@ -9,7 +9,7 @@ use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
 use lyncpin_admin::view::role::Role;
-use lyncpin_admin::{Author, Done, Failure, NodeCommand, ApiError, Refusal};
+use lyncpin_admin::{ApiError, Author, Done, Failure, NodeCommand, Refusal};
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_node::transport::TlsClient;

@@ -155,7 +155,10 @@ async fn export(
     let history = collect_entries(&*state.backend(), query).await;
     // A long table must not delay health checks.
     let Ok(table) = spawn_blocking(move || csv_of(&history)).await else {
-        return error_response(StatusCode::INTERNAL_SERVER_ERROR, "the export failed; please report the panic in the log");
+        return error_response(
+            StatusCode::INTERNAL_SERVER_ERROR,
+            "the export failed; please report the panic in the log",
+        );
     };
     let attachment = "attachment; filename=\"lyncpin-history.csv\"";
     ([(header::CONTENT_TYPE, "text/csv; charset=utf-8"), (header::CONTENT_DISPOSITION, attachment)], table)

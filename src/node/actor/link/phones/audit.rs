@@ -56,7 +56,11 @@ impl Audit {
     }
 
     /// The device whose turn has come. It needs no probe if its silence no longer dates from the returned time.
-    pub fn take_due<'a>(&mut self, phones: impl Iterator<Item = &'a Phone>, now: Timestamp) -> Option<(Timestamp, Arc<str>)> {
+    pub fn take_due<'a>(
+        &mut self,
+        phones: impl Iterator<Item = &'a Phone>,
+        now: Timestamp,
+    ) -> Option<(Timestamp, Arc<str>)> {
         if now < self.next_at? {
             return None;
         }

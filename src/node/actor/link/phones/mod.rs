@@ -25,7 +25,7 @@ use std::sync::Arc;
 use lyncpin_cti::{LinkFailed, RequestId};
 use lyncpin_proto::config::Cti;
 use lyncpin_proto::csta::{Features, Outcome, Service};
-use lyncpin_proto::id::{Timestamp, SessionId};
+use lyncpin_proto::id::{SessionId, Timestamp};
 use lyncpin_proto::machine::server_choice::Presence;
 
 use self::audit::Audit;

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use lyncpin_cti::LinkFailed;
 use lyncpin_proto::csta::{Event, EventBody, Failure, LocalState, Outcome};
-use lyncpin_proto::id::{Timestamp, SessionId};
+use lyncpin_proto::id::{SessionId, Timestamp};
 use lyncpin_proto::machine::server_choice::Presence;
 use lyncpin_proto::machine::session::SNAPSHOT_RETRY_MS;
 
@@ -218,7 +218,10 @@ impl Phone {
             match &mut subscriber.stage {
                 Stage::Requesting(request_id) => {
                     let result = Ok(Outcome::MonitorStart { xref: xref.to_string(), existing_calls: None });
-                    notices.push(Notice::Deliver(session.clone(), FromLink::Completed { request_id: *request_id, result }));
+                    notices.push(Notice::Deliver(
+                        session.clone(),
+                        FromLink::Completed { request_id: *request_id, result },
+                    ));
                     let out_of_service = self.cache.out_of_service.as_deref().cloned();
                     for body in out_of_service.into_iter().chain(std::mem::take(&mut subscriber.undelivered)) {
                         notices.push(event_for(session, xref, body));
@@ -314,7 +317,12 @@ impl Phone {
     }
 
     /// Passes on the failure of a MonitorStart. Returns when the table may try again by itself.
-    pub fn refuse(&mut self, result: &Result<Outcome, LinkFailed>, now: Timestamp, notices: &mut Vec<Notice>) -> Timestamp {
+    pub fn refuse(
+        &mut self,
+        result: &Result<Outcome, LinkFailed>,
+        now: Timestamp,
+        notices: &mut Vec<Notice>,
+    ) -> Timestamp {
         let is_lasting = is_lasting(result);
         let is_for_standby = self.subscribers.iter().all(|subscriber| subscriber.purpose() == Some(Purpose::Standby));
         self.trust = Trust::Trusted;
@@ -329,7 +337,10 @@ impl Phone {
             let session = subscriber.session.clone();
             match &mut subscriber.stage {
                 Stage::Requesting(request_id) => {
-                    notices.push(Notice::Deliver(session, FromLink::Completed { request_id: *request_id, result: result.clone() }));
+                    notices.push(Notice::Deliver(
+                        session,
+                        FromLink::Completed { request_id: *request_id, result: result.clone() },
+                    ));
                     subscriber.stage = if is_lasting || subscriber.is_new {
                         Stage::Notified
                     } else {

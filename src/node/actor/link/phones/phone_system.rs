@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use lyncpin_cti::LinkFailed;
 use lyncpin_proto::csta::{Event, EventBody, Failure, MonitorObject, Outcome, Service};
-use lyncpin_proto::id::{Timestamp, SessionId};
+use lyncpin_proto::id::{SessionId, Timestamp};
 use lyncpin_proto::machine::server_choice::Presence;
 
 use super::audit::Audit;
@@ -36,7 +36,12 @@ impl Phones {
             (_, Job::Stop(xref)) if self.by_xref.contains_key(&xref) => None,
             (_, Job::Stop(xref)) => {
                 let service = Service::MonitorStop { xref: xref.to_string() };
-                Some(Request { service, session: None, request_id: None, receipt: Some(Receipt::Stop { device: None, xref }) })
+                Some(Request {
+                    service,
+                    session: None,
+                    request_id: None,
+                    receipt: Some(Receipt::Stop { device: None, xref }),
+                })
             }
         }
     }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use lyncpin_cti::RequestId;
 use lyncpin_proto::csta::{CallInSnapshot, EventBody, LocalState};
-use lyncpin_proto::id::{Timestamp, SessionId};
+use lyncpin_proto::id::{SessionId, Timestamp};
 use lyncpin_proto::machine::call::Calls;
 use tokio::sync::mpsc;
 

@@ -2,7 +2,7 @@
 
 use lyncpin_cti::{LinkFailed, RequestId};
 use lyncpin_proto::csta::Service;
-use lyncpin_proto::id::{Timestamp, SessionId};
+use lyncpin_proto::id::{SessionId, Timestamp};
 use tokio::sync::mpsc;
 
 use super::phone::Trust;
@@ -14,7 +14,13 @@ use crate::actor::messages::{self, Purpose, Synchronise};
 
 impl Phones {
     /// Follows a phone for a session that does not run here. `pending` is dropped when it is followed or refused.
-    pub fn expect(&mut self, wanted: messages::Phone, purpose: Purpose, pending: Option<mpsc::Sender<!>>, now: Timestamp) {
+    pub fn expect(
+        &mut self,
+        wanted: messages::Phone,
+        purpose: Purpose,
+        pending: Option<mpsc::Sender<!>>,
+        now: Timestamp,
+    ) {
         let until = now.after_ms(retention_ms(purpose));
         self.sweep_by(until);
         let phone = self.entry(&wanted.device);

@@ -12,7 +12,7 @@ use tokio::sync::mpsc;
 use tokio::time::Instant;
 
 use super::rig::{self, PbxEnd, Probe, Rig, fast, in_stopped_time, monitor, snapshot};
-use super::{back_in_service, monitoring, completed};
+use super::{back_in_service, completed, monitoring};
 use crate::actor::link::phones::{REFUSED_MS, RETENTION_MS, SWITCHOVER_RETENTION_MS};
 use crate::actor::messages::{Follow, FromLink, Phone, Prepare, Purpose, Release};
 

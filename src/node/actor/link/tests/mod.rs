@@ -13,7 +13,7 @@ use tokio::time::{Instant, sleep};
 
 use self::rig::{Rig, fast, in_stopped_time, monitor, snapshot};
 use super::*;
-use crate::actor::messages::{Prioritise, Lease};
+use crate::actor::messages::{Lease, Prioritise};
 use crate::actor::node::link_status::{DrainLink, StartLink};
 
 fn completed(request_id: u64, result: Result<Outcome, LinkFailed>) -> FromLink {

@@ -18,7 +18,7 @@ use tokio::time::{Instant, timeout};
 
 use super::*;
 use crate::actor::messages::{Announce, Bind, HasCalls, Invoke, Recovered, Synchronise, Unbind};
-use crate::actor::node::link_status::{QueryStatus, LinkStatus};
+use crate::actor::node::link_status::{LinkStatus, QueryStatus};
 
 /// Time-out for everything that a test awaits, in virtual time.
 const PATIENCE: Duration = Duration::from_secs(120);
@@ -136,7 +136,8 @@ impl Rig {
     }
 
     pub(super) fn invoke_within(&self, session: &str, request_id: u64, service: Service, deadline_ms: u64) {
-        let invoke = Invoke { session: SessionId::new(session), request_id: RequestId(request_id), service, deadline_ms };
+        let invoke =
+            Invoke { session: SessionId::new(session), request_id: RequestId(request_id), service, deadline_ms };
         self.link.try_send(invoke).unwrap();
     }
 

@@ -35,7 +35,8 @@ impl Site {
             other_pools: vec![server("pool02").host],
             is_trusted: Box::new(|host| host.ends_with(".lab.example")),
         };
-        let mut site = Self { machine: FrontEnds::new(settings, topology), now: Timestamp(1_000), open: VecDeque::new() };
+        let mut site =
+            Self { machine: FrontEnds::new(settings, topology), now: Timestamp(1_000), open: VecDeque::new() };
         assert_eq!(site.tick(), ["first: connect 0"]);
         assert_eq!(site.connected(FrontEnd::First), ["first: up"]);
         site

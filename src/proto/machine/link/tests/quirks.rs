@@ -89,7 +89,8 @@ fn a_link_that_waits_for_its_phone_system_reports_the_cause_once() {
     let mut output = Vec::new();
     for _ in 0..20 {
         rig.received(Received::Status(SystemStatus::Unusable));
-        output.extend(rig.next().1.into_iter().filter(|effect| *effect != Effect::LinkRequest(LinkRequest::QueryStatus)));
+        output
+            .extend(rig.next().1.into_iter().filter(|effect| *effect != Effect::LinkRequest(LinkRequest::QueryStatus)));
     }
     assert_eq!(output, [Effect::Waiting { reason: DownReason::SystemNotInService }]);
     assert_eq!(rig.link.state(), LinkState::Syncing);
@@ -103,7 +104,8 @@ fn a_status_that_was_answered_before_is_waited_for_until_heartbeats_are_missed()
     rig.received(granted(0));
     let mut output = Vec::new();
     while rig.link.state() == LinkState::Syncing {
-        output.extend(rig.next().1.into_iter().filter(|effect| *effect != Effect::LinkRequest(LinkRequest::QueryStatus)));
+        output
+            .extend(rig.next().1.into_iter().filter(|effect| *effect != Effect::LinkRequest(LinkRequest::QueryStatus)));
     }
     let reason = DownReason::HeartbeatMissed;
     let lost = [Effect::Disconnect { generation: 2 }, Effect::Down { reason }];
@@ -175,7 +177,8 @@ fn after_two_silences_call_snapshots_are_refused_at_once() {
         assert_eq!(rig.snapshot_unanswered(number), [unanswered, Effect::LinkRequest(LinkRequest::QueryStatus)]);
         rig.received(Received::Status(SystemStatus::Usable));
     }
-    let request = |number| Input::Request { invoke_id: InvokeId(number), kind: ServiceKind::CallSnapshot, timeout_ms: 500 };
+    let request =
+        |number| Input::Request { invoke_id: InvokeId(number), kind: ServiceKind::CallSnapshot, timeout_ms: 500 };
     let refused = || Ok(Outcome::Failed(Failure::service_not_supported()));
     assert_eq!(rig.step(request(3)), [completed(3, refused())]);
     // A new connection tries once.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::super::{Check, Ledger, LegReport, Observer, PhoneTracker, CallBackDecision};
+use super::super::{CallBackDecision, Check, Ledger, LegReport, Observer, PhoneTracker};
 use crate::csta::{ConnectionId, ConnectionListItem, DeviceRef, EventBody, LocalState, RedirectionRef};
 use crate::id::Timestamp;
 use crate::machine::call_journal::{CallEvent, Journal, PhoneCall, Stage};
@@ -124,7 +124,9 @@ impl Site {
             self.events.extend(draft.events);
             for decision in draft.decisions {
                 match decision {
-                    CallBackDecision::Lost { call, users, .. } => self.call_backs.insert(call.key, (call.number, users)),
+                    CallBackDecision::Lost { call, users, .. } => {
+                        self.call_backs.insert(call.key, (call.number, users))
+                    }
                     CallBackDecision::Reached { key, .. } => self.call_backs.remove(&key),
                 };
             }

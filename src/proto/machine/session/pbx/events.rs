@@ -1,7 +1,7 @@
 //! Events of the PBX's monitor. They are translated for the client, and held back until the answer that names
 //! their call.
 
-use super::super::{PendingCommand, Context, LINK_LAG_MS, Session};
+use super::super::{Context, LINK_LAG_MS, PendingCommand, Session};
 use super::{EARLY_MAX, Pbx, Sync, View};
 use crate::csta::{ConnectionId, Event, EventBody, LocalState, Service};
 use crate::machine::call::CALLS_MAX;
@@ -211,7 +211,11 @@ impl Session {
     }
 
     /// The call that this service has begun, if events of it are waiting.
-    pub(in crate::machine::session) fn reported_call(&self, cx: Context<'_>, pending: &PendingCommand) -> Option<String> {
+    pub(in crate::machine::session) fn reported_call(
+        &self,
+        cx: Context<'_>,
+        pending: &PendingCommand,
+    ) -> Option<String> {
         for Early { event, .. } in &self.pbx.early {
             if self.is_early(event) && self.is_event_of(cx, pending, event) {
                 return event.call().map(str::to_owned);

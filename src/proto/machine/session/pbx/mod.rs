@@ -343,7 +343,8 @@ impl Session {
     }
 
     fn request_snapshot(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
-        let request_id = self.invoke(cx, Service::SnapshotDevice { device: cx.config.device_id(&self.appearance) }, effects);
+        let request_id =
+            self.invoke(cx, Service::SnapshotDevice { device: cx.config.device_id(&self.appearance) }, effects);
         self.pbx.view = View::Syncing(Sync::Snapshot(request_id));
         self.pbx.has_snapshot = false;
         self.pbx.begun.clear();
