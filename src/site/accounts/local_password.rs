@@ -1,4 +1,14 @@
-//! Checks a typed name and its password against the accounts of the gateway, for both pages.
+//! Decides whether a sign-in is meant for a local account or for Active Directory, and checks a local account's password.
+//!
+//! Both pages have one field for the name, and a person may have both kinds of account. If a local password were sent to
+//! Active Directory, it would count towards a lock-out there, and the sign-in would fail while the domain is down. So local
+//! accounts come first:
+//!
+//! | the typed name is | the password is checked by |
+//! |---|---|
+//! | the name of a local account | that account alone |
+//! | the mail address of a local account's person | that account; if it is not accepted, then by Active Directory |
+//! | anything else | Active Directory; without one, it is refused like a wrong password |
 
 use lyncpin_admin::ApiError;
 use lyncpin_admin::auth::guesses::{Guesser, Page};
@@ -9,11 +19,8 @@ use super::Accounts;
 use super::account_book::{Account, account_name};
 use super::records::SiteAccounts;
 
-/// Returns the verdict, with the account that has this name or whose person has this mail address. `None`: Active
-/// Directory decides.
-///
-/// An account of the gateway comes first, so it also signs in while the domain is down, and its password never counts
-/// towards a lock-out there. A mail address may mean a domain account as well.
+/// Returns the result of the check, with the local account that the name means, if any. `None`: the caller must ask Active
+/// Directory.
 pub(crate) async fn check_local(
     slot: &BackendSlot,
     by: Guesser,
@@ -22,8 +29,8 @@ pub(crate) async fn check_local(
 ) -> Result<Option<(PasswordCheck, Option<Account>)>, ApiError> {
     let node = slot.backend();
     let book = SiteAccounts::of(&*node)?.load()?;
-    // A name that no account can have is an unknown one. The passwords of administrators who name no user cannot be
-    // guessed at the phone page.
+    // An invalid name counts as unknown. So does, at the phone page, an account without a phone. Otherwise every user could
+    // guess the passwords of administrators there.
     let named = account_name(typed).ok().and_then(|name| book.account(&name));
     let named = named.filter(|account| by.page == Page::Admin || book.phone_user(account).is_some());
     let may_be_of_domain = has_domain && named.is_none();

@@ -1,8 +1,16 @@
-//! Compares people's records with Active Directory: sign-ins end with their account, and preferences follow it.
+//! Keeps one person's phone page from passing to another when a domain account changes its address or is deleted.
 //!
-//! If a domain account no longer has a record's address, the record releases that account. The exception is a holder
-//! who is still in the user list, because the person registry then moves the whole record. A token ends with
-//! the sign-ins of its account, but is only suspended while the account cannot be checked.
+//! A [`UserProfile`] is stored under a SIP address, and holds sign-ins, tokens and preferences. Active Directory can give
+//! that address to another account at any time. So the profile names its *owner*, and this review compares all profiles with
+//! Active Directory:
+//!
+//! | the domain account | effect |
+//! |---|---|
+//! | has another address now | Its sign-ins and tokens end. Its preferences are set aside, and then move to the new address. |
+//! | has another address, and is an owner in the user list | None here, because the person registry moves the whole profile. |
+//! | is deleted | Its sign-ins and tokens end, and its preferences are removed. |
+//! | is disabled, or has a new password | Its sign-ins and tokens end. |
+//! | cannot be checked | After a grace period, sign-ins with its password end. Its tokens are only suspended. |
 
 use std::collections::BTreeSet;
 
@@ -17,7 +25,8 @@ use super::{PhonePage, now_ms};
 use crate::accounts::domain_sign_ins::{Check, Review};
 use crate::accounts::phone_problem::PhoneError;
 
-/// The domain accounts that have something to lose at this address. The holder gets its call-backs even while signed out.
+/// The domain accounts with data in this profile: the owner, and those with a sign-in or a token. The owner counts even while
+/// signed out, because it still gets call-backs.
 fn owners_of(profile: &UserProfile) -> impl Iterator<Item = &str> {
     profile.domain_owner().into_iter().chain(with_access(profile))
 }
@@ -28,7 +37,7 @@ fn with_access(profile: &UserProfile) -> impl Iterator<Item = &str> {
     signed_in.chain(profile.tokens.all.iter().filter_map(ApiToken::domain))
 }
 
-/// The domain account behind the sign-ins and tokens that came through the provider.
+/// The domain account behind the sign-ins and tokens that came through single sign-on.
 fn provided_account(profile: &UserProfile) -> Option<&str> {
     if !profile.has_provided_access() {
         return None;
@@ -36,13 +45,13 @@ fn provided_account(profile: &UserProfile) -> Option<&str> {
     profile.provided.as_ref()?.domain.as_deref()
 }
 
-/// All domain accounts that a record depends on.
+/// All domain accounts that the review must look up for this profile.
 fn accounts_of(profile: &UserProfile) -> impl Iterator<Item = &str> {
     let set_aside = profile.set_aside().iter().map(|preferences| preferences.id.as_str());
     owners_of(profile).chain(set_aside).chain(provided_account(profile))
 }
 
-/// Whether a record names no account as its holder, and no domain account has access to it.
+/// Whether the profile has no owner, and no domain account has a sign-in or a token.
 fn is_unowned(profile: &UserProfile) -> bool {
     profile.domain_owner().is_none() && profile.local_owners().count() == 0 && owners_of(profile).count() == 0
 }
@@ -54,7 +63,7 @@ fn has_ended(sign_in: &PhoneSignIn, profile: &UserProfile, review: &Review) -> b
         PhoneAccount::Provider => {
             provided_account(profile).is_some_and(|id| !review.keeps_provided(id, sign_in.password_set_ms))
         }
-        // Each request compares it with its account.
+        // A local sign-in is compared with its account at each request instead.
         PhoneAccount::Local { .. } => false,
     }
 }
@@ -93,7 +102,8 @@ impl PhonePage {
         !listed.is_empty() && listed != *own
     }
 
-    /// `records`: all of them, each with its user.
+    /// Looks up the accounts of all profiles at once, and applies the module's table. `records`: all profiles, each with its address.
+    /// It stops at the first change that cannot be stored, and the next review repeats the rest.
     pub(super) async fn check_accounts(&self, records: &[(String, UserProfile)]) {
         let call_backs = self.call_backs_of_accounts();
         let mut ids: BTreeSet<&str> = records.iter().flat_map(|(_, profile)| accounts_of(profile)).collect();
@@ -114,7 +124,7 @@ impl PhonePage {
             let checked = async {
                 self.adopt(user, profile).await?;
                 self.review_provided(user, profile).await?;
-                // Without an answer, or without the section in this node's file, no account has lost its address.
+                // Without an answer, or if this node has no `[active_directory]`, every account would look deleted.
                 if review.is_answered() && self.domain.is_some() {
                     self.follow_accounts(user, profile, &review).await?;
                     self.pass_call_backs_on(user, &call_backs, &review).await?;
@@ -130,7 +140,8 @@ impl PhonePage {
         }
     }
 
-    /// Releases the accounts that no longer have this address.
+    /// Releases the accounts that no longer have this address. If the profile then has no owner, an account that has the address
+    /// and a sign-in or token becomes its owner.
     async fn follow_accounts(&self, user: &str, profile: &UserProfile, review: &Review) -> Result<(), PhoneError> {
         let mut present: Vec<&str> = Vec::new();
         let mut gone: Vec<&str> = Vec::new();
@@ -143,7 +154,7 @@ impl PhonePage {
                 present.push(id);
                 continue;
             }
-            // If the record's holder is in the user list, the person registry moves the whole record.
+            // If the owner is in the user list, the person registry moves the whole profile.
             let moves_with_record = profile.domain_owner() == Some(id) && self.users.has_account(id);
             if !moves_with_record {
                 gone.push(id);
@@ -169,7 +180,7 @@ impl PhonePage {
         Ok(())
     }
 
-    /// Moves what was set aside to its account's present address. `ids`: the reviewed accounts, sorted.
+    /// Moves the preferences that were set aside to their account's present address. `ids`: the reviewed accounts, sorted.
     async fn pass_preferences_on(&self, user: &str, ids: &[String], review: &Review) -> Result<(), PhoneError> {
         let profile = self.record(user);
         for preferences in profile.set_aside().iter().filter(|preferences| ids.binary_search(&preferences.id).is_ok()) {
@@ -183,8 +194,8 @@ impl PhonePage {
         Ok(())
     }
 
-    /// Names the holders of a record that has none. [`Self::follow_accounts`] does so for domain
-    /// accounts that are signed in.
+    /// Gives owners to a profile that is in use but has none: the domain account that the user list has at this address, and
+    /// the local accounts that name the address.
     async fn adopt(&self, user: &str, profile: &UserProfile) -> Result<(), PhoneError> {
         if !is_unowned(profile) || (!profile.has_preferences() && profile.sign_ins(now_ms()).count() == 0) {
             return Ok(());
@@ -227,7 +238,7 @@ impl PhonePage {
                 (PhoneAccount::Provider, None) => AccountStatus::Valid,
                 (PhoneAccount::Local { .. }, _) => continue,
             };
-            // Without the section in this node's file, every account looks deleted. A node that serves alone cannot revoke.
+            // Without `[active_directory]`, every account looks deleted. A node that serves alone cannot revoke a token.
             if status == AccountStatus::Ended && self.domain.is_some() && !self.node.serves_alone {
                 info!(user, token = token.name, "a personal token has ended with its domain account or that password");
                 let id = token.id.clone();

@@ -1,12 +1,17 @@
-//! Moves the sessions of a link that is lost or silent, if its phone system has another server.
+//! Keeps phones under control when one of several servers of a phone system is lost or silent.
+//!
+//! Each session uses the link to one server. If that link fails, the session gets no events, although another server could
+//! report its phone. So each link has a task that moves the link's sessions away.
 //! [`machine::handover`](lyncpin_proto::machine::handover) decides when.
 //!
-//! | the phone | its session |
-//! |---|---|
-//! | is followed by the other node's [`standby`](super::standby) monitor | moves to that node, and needs no request if it is idle |
-//! | is not | moves to another link of this node, and starts a monitor there |
+//! A new monitor takes a request for each phone, and calls stay hidden until it is answered. So an existing monitor is preferred:
 //!
-//! The loss of a [`separate_server`] needs further steps, because no other server shows its calls.
+//! | the other node | the session |
+//! |---|---|
+//! | has a [`standby`](super::standby) monitor of the phone | moves to that node, and needs no request if the phone is idle |
+//! | has none | moves to another link of this node, and starts a monitor there |
+//!
+//! No other server shows the calls of a [`separate_server`], so its loss needs further steps.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -32,7 +37,7 @@ pub(super) const AT_ONCE: usize = 256;
 /// The pause between two such groups, and between two checks while the sessions wait for their move.
 pub(super) const SHORT_PAUSE: Duration = Duration::from_millis(40);
 
-/// Watches one link until it is dropped.
+/// Checks the link at intervals, and moves its sessions when it is lost. It does nothing if the system has only one server.
 pub(crate) async fn run(node: &Arc<Node>, link: &LinkEntry) -> ! {
     if node.links.siblings(link).next().is_none() {
         std::future::pending::<!>().await;
@@ -57,8 +62,9 @@ pub(crate) async fn run(node: &Arc<Node>, link: &LinkEntry) -> ! {
     }
 }
 
+/// Moves the link's sessions to the other node where possible, and the rest to another link. Call it again while the link is lost.
 async fn leave(node: &Arc<Node>, link: &LinkEntry) {
-    // No command may reach the server after its session has moved.
+    // A silent link is closed first, so that no command reaches its server after the session has moved.
     link.check(LinkCheck::CloseIfSilent).await;
     if link.observe(node.clock.now()).is_served() {
         return;
@@ -93,11 +99,11 @@ async fn leave(node: &Arc<Node>, link: &LinkEntry) {
     sleep(RETRY_DELAY).await;
 }
 
-/// Those with calls come first.
+/// Returns the sessions that use this link, those with calls first.
 async fn sessions_of(node: &Node, link: &LinkEntry) -> Vec<SessionId> {
     let Some(table) = link.table() else { return Vec::new() };
     let mut sessions = table.sessions.send(QuerySessions).await.unwrap_or_default();
-    // The link's probes bind as sessions do.
+    // The link also lists its own probes, which have no route.
     sessions.retain(|id| node.routes.session(id).is_some());
     sessions
 }
@@ -112,7 +118,7 @@ pub(super) async fn standby_node(node: &Node) -> Option<String> {
     Some(name)
 }
 
-/// Moves the sessions whose phones the successor follows.
+/// Moves the sessions whose phones have a standby monitor at `successor`, those with calls first. The others stay.
 pub(super) async fn move_followed(node: &Arc<Node>, successor: &str, sessions: &[SessionId]) -> Switchover {
     let mut followed = Vec::new();
     let mut with_calls = BTreeSet::new();

@@ -1,5 +1,10 @@
-//! A watch reads do-not-disturb and forwarding for each new monitor, because events report only their changes. A client
-//! asks for them itself when it signs in. After a time without a monitor, its session reads them and reports what differs.
+//! Keeps a session's do-not-disturb and forwarding correct after a time without a monitor.
+//!
+//! A monitor reports only the changes of these settings. So a change is missed while the phone has no monitor, such as
+//! during a takeover or the loss of a link. When the session has a monitor again, it reads the settings from the PBX,
+//! and reports each difference to its client as an event.
+//!
+//! A client reads the settings itself when it signs in. A watch has no client, so it reads them for every new monitor.
 
 use super::super::{Context, Session};
 use super::BUSY_RETRY;
@@ -9,9 +14,9 @@ use crate::machine::dial_plan::Origin;
 use crate::machine::effect::Effect;
 use crate::machine::service_request::RequestId;
 
-/// Settings that were read before wait this long, so that the monitors of a takeover come first.
+/// The delay before known settings are read again. After a takeover, the PBX must first start the monitors.
 const READ_AGAIN_AFTER_MS: u64 = 5_000;
-/// A takeover is short, but moves all sessions at once. Their readings are spread over this time.
+/// A takeover moves all sessions at once. Their readings are spread over this time, so that they do not overload the PBX.
 const SPREAD_MS: u64 = 50_000;
 
 /// The progress of reading the phone's settings.
@@ -30,13 +35,15 @@ pub(super) enum Reading {
     MessageLamp(RequestId),
 }
 
-/// The session has moved to a server with mailboxes of its own. No record has the message lamp, so it is read and reported.
+/// Makes the next reading include the message lamp. Call it when the session moves to a server with mailboxes of its own.
+/// The record does not store the lamp, so the client gets an event whether or not it has changed.
 pub fn outdate_message_lamp(session: &mut Session) {
     session.pbx.has_outdated_lamp = !session.is_watch();
 }
 
 impl Session {
-    /// Whether the setting that this service reads is on in the record. `None`: the record has no such value.
+    /// Returns the record's value of the setting that `service` reads. `None`: the service reads no setting, or the settings
+    /// have not been read yet.
     pub fn recorded_setting(&self, service: &Service) -> Option<bool> {
         match service {
             _ if self.has_unread_settings => None,
@@ -46,6 +53,7 @@ impl Session {
         }
     }
 
+    /// Schedules a reading for a new monitor, if the session is a watch or its client may have missed a change.
     pub(super) fn plan_reading(&mut self, now: Timestamp) {
         let had_gap = std::mem::take(&mut self.pbx.may_lack_settings) || self.is_out_of_service;
         let is_resumed = std::mem::take(&mut self.pbx.is_resumed);
@@ -103,7 +111,8 @@ impl Session {
         self.has_unread_settings = false;
     }
 
-    /// The event that the client has missed, if the answer differs from what it was last sent.
+    /// Returns the event that the client has missed, if `answer` differs from the record. An active forwarding is always
+    /// reported, because the record may lack its number.
     fn change_in(&self, cx: Context<'_>, answer: &Outcome) -> Option<EventBody> {
         let device = DeviceRef::Device(cx.config.device_id(&self.appearance));
         match answer {
@@ -123,7 +132,8 @@ impl Session {
         }
     }
 
-    /// A lasting refusal means that the phone has no such setting.
+    /// Reports a changed setting, and reads the next one. If the PBX is busy or has not answered, the reading begins again
+    /// after a back-off. Any other refusal means that the phone has no such setting.
     pub(super) fn on_setting_read(&mut self, cx: Context<'_>, answer: Option<Outcome>, effects: &mut Vec<Effect>) {
         let Some(answer) = answer else { return self.retry_reading(cx.now) };
         if let Outcome::Failed(failure) = &answer
