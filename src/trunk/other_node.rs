@@ -36,7 +36,7 @@ impl Trunk {
         let is_taken = match request {
             TrunkRequest::Take { call, version } => {
                 let Some(session) = call_id(&call) else { return PeerReply::NotMine };
-                return successor::take(&self.node, &[Offer { session, version }]).await;
+                return successor::take_as_successor(&self.node, &[Offer { session, version }]).await;
             }
             TrunkRequest::Sent { flow } => Message::parse(&text).is_ok_and(|sent| {
                 self.mode_change.answered(&sent);

@@ -8,7 +8,7 @@ use tracing::error;
 use super::Trunk;
 
 /// Interval at which the passwords are read again.
-pub(super) const READ_INTERVAL: Duration = Duration::from_secs(2);
+pub(super) const PASSWORDS_READ_INTERVAL: Duration = Duration::from_secs(2);
 
 impl Trunk {
     /// If a password cannot be read, the former one stays in use. This is logged only at the start: later, a peer that

@@ -81,7 +81,7 @@ impl Trunk {
             }
         }
         for group in offers.chunks(32) {
-            successor::take(&self.node, group).await;
+            successor::take_as_successor(&self.node, group).await;
         }
     }
 }

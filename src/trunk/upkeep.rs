@@ -32,7 +32,7 @@ impl Trunk {
         let mut ticks = interval(TICK);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let (mut is_disconnected, mut orphans_at) = (false, Some(Instant::now() + REGISTER_TIMEOUT));
-        let mut passwords_at = Instant::now() + passwords::READ_INTERVAL;
+        let mut passwords_at = Instant::now() + passwords::PASSWORDS_READ_INTERVAL;
         loop {
             tokio::select! {
                 biased;
@@ -61,7 +61,7 @@ impl Trunk {
             self.continue_refused_calls();
             self.mode_change.expire();
             if passwords_at <= now {
-                passwords_at = now + passwords::READ_INTERVAL;
+                passwords_at = now + passwords::PASSWORDS_READ_INTERVAL;
                 self.read_passwords(false);
             }
             now.checked_sub(REMOTE_IDLE_MAX).into_iter().for_each(|since| self.connections.forget_remote(since));

@@ -23,7 +23,7 @@ pub(crate) fn is_preview(uri: &Uri) -> bool {
 }
 
 /// The answer to a request that asks for a preview and would not get one.
-pub(crate) fn refusal(method: &Method, uri: &Uri) -> Option<Response> {
+pub(crate) fn dry_run_refusal(method: &Method, uri: &Uri) -> Option<Response> {
     let is_refused = !method.is_safe() && parameters(uri).iter().any(|(_, value)| value != "false") && !is_preview(uri);
     is_refused.then(|| {
         let reason =

@@ -41,7 +41,7 @@ pub(super) fn document(parts: [OpenApi; 2]) -> String {
     let mut document = parts.into_iter().fold(Root::openapi(), OpenApi::merge_from);
     document.info.extensions = Some(keyword("summary", "Status and commands for the operators of a node."));
     let components = document.components.get_or_insert_default();
-    components.responses = responses::components();
+    components.responses = responses::shared_responses();
     components.parameters.insert("Operator".into(), operator_header().into());
     for (name, scheme, description) in [
         ("token", HttpAuthScheme::Bearer, "The machine's token (see [admin] secret_file), or that of a sign-in."),

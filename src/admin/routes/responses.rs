@@ -63,7 +63,7 @@ pub(super) fn extractor_rejections(has_query: bool, has_json: bool) -> Responses
 }
 
 /// The responses that the references of this file point to.
-pub(super) fn components() -> Responses {
+pub(super) fn shared_responses() -> Responses {
     let mut unknown = documented_error("The token is missing, wrong or expired, or name or password is wrong.");
     unknown.headers.insert("WWW-Authenticate".into(), Header::new(Object::with_type(Type::String)).into());
     let forbidden = documented_error(

@@ -140,7 +140,7 @@ impl Client {
         let mut response = if is_surplus && !HEALTH_CHECKS.contains(&request.uri().path()) {
             let reason = "this port has reached its connections_max; close unused pages, or try again later";
             full(error_response(StatusCode::SERVICE_UNAVAILABLE, reason))
-        } else if let Some(refused) = dry_run::refusal(request.method(), request.uri()) {
+        } else if let Some(refused) = dry_run::dry_run_refusal(request.method(), request.uri()) {
             refused
         } else {
             self.route(request).await

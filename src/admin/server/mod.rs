@@ -139,7 +139,7 @@ impl AdminServer {
                 let app = routes::router(state);
                 if let Some(engine) = certificate {
                     // Both end with the runtime.
-                    spawn_task(pair_address::follow(
+                    spawn_task(pair_address::follow_virtual_ip(
                         wanted,
                         config.clone(),
                         listed,

@@ -13,7 +13,7 @@ use tracing::error;
 use super::listen_options;
 use super::listener::serve;
 
-pub(super) async fn follow(
+pub(super) async fn follow_virtual_ip(
     mut wanted: watch::Receiver<Option<IpAddr>>,
     config: Admin,
     balancers: Balancers,

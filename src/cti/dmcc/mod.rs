@@ -100,7 +100,7 @@ impl DmccDriver {
     }
 
     fn frame(&mut self, frame: Frame, now: Timestamp) -> Result<Vec<Output>, LinkBroken> {
-        let switch = match private::read(&frame.body, self.switch_name()) {
+        let switch = match private::read_private(&frame.body, self.switch_name()) {
             Some(Private::Exception { failure, text }) => {
                 let decoded = self.exception(frame.invoke, failure, text);
                 return self.interpret(decoded, now);

@@ -22,7 +22,7 @@ pub(super) enum Private {
     OtherSwitches,
 }
 
-pub(super) fn read(body: &[u8], switch: &str) -> Option<Private> {
+pub(super) fn read_private(body: &[u8], switch: &str) -> Option<Private> {
     MARKS.iter().find(|mark| memmem::find(body, mark.as_bytes()).is_some())?;
     let tree = Tree::parse(body).ok()?;
     let root = tree.root();

@@ -31,16 +31,16 @@ impl RecordBody for Pause {
     const KIND: u8 = RecordType::TeamsPause as u8;
 }
 
-pub(super) fn marks(records: &Records) -> Vec<(ObjectId, Mark)> {
+pub(super) fn stored_marks(records: &Records) -> Vec<(ObjectId, Mark)> {
     let all = records.load_all::<Mark>(MARKS).flatten();
     all.filter_map(|mark| Some((ObjectId::parse(mark.key.strip_prefix(MARKS)?)?, mark.value))).collect()
 }
 
-pub(super) fn paused_until(records: &Records) -> Timestamp {
+pub(super) fn stored_pause(records: &Records) -> Timestamp {
     records.load::<Pause>(PAUSE).ok().flatten().map(|pause| pause.value.until).unwrap_or_default()
 }
 
-pub(super) async fn save(records: &Records, batch: &Batch) -> Result<(), EditError<!>> {
+pub(super) async fn save_marks(records: &Records, batch: &Batch) -> Result<(), EditError<!>> {
     if let Some(until) = batch.paused_until {
         records.edit::<Pause, !>(PAUSE, |_| Ok(Edit::Put(Pause { until }))).await?;
     }

@@ -41,8 +41,8 @@ impl Sender<'_> {
         let mut events = feed.subscribe();
         let mut reachability = feed.watch_reachability();
         let mut comparisons = interval(COMPARE_INTERVAL);
-        let marks = records::marks(store);
-        let paused_until = records::paused_until(store);
+        let marks = records::stored_marks(store);
+        let paused_until = records::stored_pause(store);
         let mut statuses = Statuses::resume(marks, paused_until, &feed.users_in_call(), rate, clock.now());
         let mut commits = FuturesUnordered::new();
         let mut requests = FuturesUnordered::new();
@@ -78,7 +78,7 @@ impl Sender<'_> {
 
     /// `None`: the batch may not be stored. The next one repeats it.
     async fn save(&self, batch: Batch) -> Option<Batch> {
-        let Err(error) = records::save(&self.node.records, &batch).await else { return Some(batch) };
+        let Err(error) = records::save_marks(&self.node.records, &batch).await else { return Some(batch) };
         debug!(reason = %error, "changes for Teams wait for the store");
         sleep(IDLE_TICK).await;
         None

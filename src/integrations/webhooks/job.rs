@@ -21,7 +21,7 @@ const SWEEP_INTERVAL: Duration = Duration::from_secs(5);
 /// A restored event waits this long for the restored settings, which have its receivers.
 const RESTORED_KEPT_MS: u64 = 600_000;
 
-pub(super) async fn run(settings: &Webhooks, records: &Records, clock: Clock, network: &dyn Network) -> ! {
+pub(super) async fn run_job(settings: &Webhooks, records: &Records, clock: Clock, network: &dyn Network) -> ! {
     let seat = records.node_of(records.incarnation()).unwrap_or_default();
     if settings.receivers.is_empty() {
         loop {

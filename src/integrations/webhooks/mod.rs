@@ -49,7 +49,7 @@ impl Webhooks {
     }
 
     async fn run(self: Arc<Self>) -> ! {
-        job::run(&self.settings, &self.node.records, self.node.clock, &*self).await
+        job::run_job(&self.settings, &self.node.records, self.node.clock, &*self).await
     }
 }
 

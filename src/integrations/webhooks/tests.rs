@@ -54,7 +54,7 @@ impl Site {
     async fn serve(&self, node: &Records, receivers: &[&str], seconds: u64) {
         let settings =
             config::Webhooks { receivers: receivers.iter().copied().map(receiver).collect(), ..Default::default() };
-        timeout(Duration::from_secs(seconds), job::run(&settings, node, self.clock, self)).await.unwrap_err();
+        timeout(Duration::from_secs(seconds), job::run_job(&settings, node, self.clock, self)).await.unwrap_err();
     }
 
     /// A missed call each minute. Returns the ids of the events.

@@ -137,7 +137,7 @@ impl Centre {
                 session.follows_status_list = true;
                 done()
             }
-            ("GET", ["configuration", "users"]) => users::page(&self.0.pbx, request),
+            ("GET", ["configuration", "users"]) => users::users_page(&self.0.pbx, request),
             ("GET", ["status", "status-messages"]) => Ok(Answer::new(200, statuses::list(&state.status_texts))),
             (method, ["status", "user-statuses", user]) => self.status(&mut state, &id, method, user, request),
             ("POST", ["interactions", rest @ ..]) | ("PUT", ["interactions", rest @ ..]) => {

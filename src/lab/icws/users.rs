@@ -11,7 +11,7 @@ use crate::pbx::SharedPbx;
 /// Users in one answer, as in a real contact centre.
 const PAGE_MAX: usize = 200;
 
-pub fn page(pbx: &SharedPbx, request: &ApiRequest) -> Answered {
+pub fn users_page(pbx: &SharedPbx, request: &ApiRequest) -> Answered {
     let wrong = |member: &str| Answer::refused(400, "error.request.invalidParameter", member);
     let query = request.uri.query().unwrap_or_default();
     if !query.split('&').any(|parameter| parameter == "select=extension") {

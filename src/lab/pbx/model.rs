@@ -211,7 +211,7 @@ impl Model {
         if let Some((name, _)) = extension {
             return Some(name.clone());
         }
-        let bare = number::bare(text)?;
+        let bare = number::bare_number(text)?;
         if let Some((name, _)) = self.devices.get_key_value(bare.as_str()) {
             return Some(name.clone());
         }

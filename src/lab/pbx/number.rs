@@ -40,7 +40,7 @@ impl NumberPlan {
 
 /// The bare number: scheme, parameters, host and visual separators (`- . ( ) /` and blanks) removed, and what follows a
 /// colon too (`5101:switch::0`, a DMCC device id). `None` when it is no number.
-pub fn bare(text: &str) -> Option<String> {
+pub fn bare_number(text: &str) -> Option<String> {
     let text = text.trim();
     let text = ["tel:", "sip:", "sips:"].iter().find_map(|scheme| text.strip_prefix(scheme)).unwrap_or(text);
     let text = text.split([';', '@', ':']).next().unwrap_or_default();
@@ -79,9 +79,9 @@ mod tests {
             ("12+3", None),
             ("alice", None),
         ] {
-            assert_eq!(bare(text).as_deref(), number, "{text}");
+            assert_eq!(bare_number(text).as_deref(), number, "{text}");
         }
-        assert_eq!(bare(&"1".repeat(DIGITS_MAX + 1)), None);
+        assert_eq!(bare_number(&"1".repeat(DIGITS_MAX + 1)), None);
     }
 
     #[test]

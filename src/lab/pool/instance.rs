@@ -5,7 +5,7 @@ use ring::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
 const NAMESPACE: u128 = 0xfcacfb03_8a73_46ef_91b1_e5ebeeaba4fe;
 
 /// Whether the UUID in `+sip.instance` of this Contact follows from the epid.
-pub(super) fn follows_from(contact: &str, epid: &str) -> bool {
+pub(super) fn instance_follows_from(contact: &str, epid: &str) -> bool {
     let text = contact.split_once("+sip.instance=\"<urn:uuid:").and_then(|(_, rest)| rest.split_once('>'));
     let Some((text, _)) = text.filter(|(text, _)| text.split('-').map(str::len).eq([8, 4, 4, 4, 12])) else {
         return false;

@@ -30,7 +30,7 @@ impl Inside {
         if !contact.contains("+sip.instance=\"<urn:uuid:") || request.headers.get("Event") != Some("registration") {
             return self.refuse(request, 400, "the registration has no instance or no event");
         }
-        if !self.mishaps.accepts_any_instance && !instance::follows_from(&contact, &caller.endpoint) {
+        if !self.mishaps.accepts_any_instance && !instance::instance_follows_from(&contact, &caller.endpoint) {
             return self.refuse(request, 400, "the instance does not follow from the epid");
         }
         let expires = request.headers.get("Expires").and_then(|seconds| seconds.trim().parse().ok());

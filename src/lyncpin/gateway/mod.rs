@@ -189,7 +189,7 @@ impl Gateway {
         let is_drained = membership.is_drained && !serves_alone;
         backend::set_drained(&node, is_drained);
         let threads = WorkerThreads::new(options.arbiters);
-        let sessions = session::supervisor::install(&node, threads.executors());
+        let sessions = session::supervisor::install_supervisor(&node, threads.executors());
 
         let alerts =
             Arc::new(MachineAlerts::new(engines.first(), config.presence.uses_sip_certificate(), node.pair.as_ref()));

@@ -98,7 +98,9 @@ async fn dispatch(node: &Arc<Node>, from: String, message: &[u8]) -> EncodedRepl
             }
             PeerReply::Taken
         }
-        PeerRequest::Take { session, version } => successor::take(node, &[Offer { session, version }]).await,
+        PeerRequest::Take { session, version } => {
+            successor::take_as_successor(node, &[Offer { session, version }]).await
+        }
         PeerRequest::TakeAll { offers } => take_with_flows(node, &from, &offers, &text).await,
         PeerRequest::Supersede { endpoint, by, began: started_at } => {
             if let Some(older) = node.routes.older_at_endpoint(&endpoint, &by, started_at) {
@@ -131,7 +133,7 @@ async fn take_with_flows(node: &Arc<Node>, from: &str, offers: &[Offer], flows: 
     for flow in &flows {
         flow.adopt(node, from);
     }
-    let reply = successor::take(node, offers).await;
+    let reply = successor::take_as_successor(node, offers).await;
     if reply != PeerReply::Taken {
         for flow in &flows {
             node.routes.forget_flow(&flow.session);

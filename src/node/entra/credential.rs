@@ -20,7 +20,7 @@ pub fn signing_key(application: &EntraApplication) -> Result<Option<SigningKey>,
 }
 
 /// The form fields for one sign-in at `endpoint`. Reads the files each time, so a replaced one needs no restart.
-pub(super) fn fields(
+pub(super) fn credential_fields(
     application: &EntraApplication,
     endpoint: &str,
 ) -> Result<Vec<(&'static str, String)>, EntraError> {

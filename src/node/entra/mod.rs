@@ -30,7 +30,7 @@ pub async fn sign_in(http: &HttpClient, application: &EntraApplication, resource
     let url = format!("{}/{}/oauth2/v2.0/token", application.sign_in_url.origin(), application.tenant);
     let signing = application.clone();
     let endpoint = url.clone();
-    let mut form = run_blocking(move || credential::fields(&signing, &endpoint)).await?;
+    let mut form = run_blocking(move || credential::credential_fields(&signing, &endpoint)).await?;
     form.extend([
         ("grant_type", "client_credentials".to_owned()),
         ("client_id", application.client_id.clone()),

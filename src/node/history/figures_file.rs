@@ -26,7 +26,7 @@ fn slot(line: &[u8]) -> Option<Slot> {
 }
 
 /// Lines that cannot be read count as empty.
-pub(super) fn read(path: &Path) -> io::Result<Figures> {
+pub(super) fn read_file(path: &Path) -> io::Result<Figures> {
     let mut figures = Figures::default();
     let mut text = Vec::new();
     match File::open(path) {
@@ -43,7 +43,7 @@ pub(super) fn read(path: &Path) -> io::Result<Figures> {
 }
 
 /// Writes the changed slots, or all of them if the file is not complete.
-pub(super) fn write(path: &Path, slots: &[Slot], changed: impl IntoIterator<Item = usize>) -> io::Result<()> {
+pub(super) fn write_file(path: &Path, slots: &[Slot], changed: impl IntoIterator<Item = usize>) -> io::Result<()> {
     let file = OpenOptions::new().write(true).create(true).truncate(false).mode(0o600).open(path)?;
     if file.metadata()?.len() != FILE_BYTES as u64 {
         file.set_len(0)?;

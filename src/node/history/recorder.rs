@@ -89,7 +89,7 @@ struct Stored {
 impl Stored {
     fn read(folder: &Path) -> Self {
         match log::segments(folder) {
-            Ok(segments) => Self { segments, figures: figures_file::read(&folder.join(METRICS_FOLDER)) },
+            Ok(segments) => Self { segments, figures: figures_file::read_file(&folder.join(METRICS_FOLDER)) },
             Err(error) => Self { segments: Vec::new(), figures: Err(error) },
         }
     }
@@ -350,7 +350,7 @@ impl Writer {
             Ok(())
         } else {
             self.metrics_written_at = Some(Instant::now());
-            figures_file::write(&self.folder.join(METRICS_FOLDER), &slots, changed.iter().copied())
+            figures_file::write_file(&self.folder.join(METRICS_FOLDER), &slots, changed.iter().copied())
         };
 
         let mut inner = self.shared.lock();

@@ -24,7 +24,7 @@ pub(super) fn check(config: &Config, lines: &Lines, reported: &[Diagnostic]) -> 
     super::admin::check(config, &mut found);
     super::active_directory::check(config, lines, &mut found);
     super::phone_page::check(config, &mut found);
-    super::front_desk::check(config, &mut found);
+    super::front_desk::check_front_desk(config, &mut found);
     super::pair_address::check(config, &mut found);
     super::mail::check(&config.mail, &mut found);
     super::presence::check(config, &mut found);

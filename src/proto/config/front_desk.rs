@@ -7,7 +7,7 @@ const QUEUES_MAX: usize = 32;
 /// In `callers_shown_to` and `front_desk_numbers`.
 pub const EVERYONE: &str = "all";
 
-pub(super) fn check(config: &Config, found: &mut Vec<Diagnostic>) {
+pub(super) fn check_front_desk(config: &Config, found: &mut Vec<Diagnostic>) {
     for (n, link) in config.cti.iter().enumerate() {
         let codes = [
             ("pickup_code", &link.pickup_code),

@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use super::{Malformed, Message};
 
 /// The head in UTF-8. Each byte that is not UTF-8 is read as ISO 8859-1; a control character becomes U+FFFD.
-pub(super) fn to_utf8(head: &[u8]) -> Cow<'_, str> {
+pub(super) fn latin1_to_utf8(head: &[u8]) -> Cow<'_, str> {
     if let Ok(text) = std::str::from_utf8(head) {
         return Cow::Borrowed(text);
     }

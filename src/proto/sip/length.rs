@@ -11,7 +11,7 @@ use super::text::{is_blank, is_token_byte, number};
 
 /// Length of the body, as announced by a complete head. The framer has checked that lines end in CRLF and that
 /// no fold is blank.
-pub(super) fn body_bytes(head: &[u8], limits: &Limits) -> Result<usize, StreamFault> {
+pub(super) fn content_length(head: &[u8], limits: &Limits) -> Result<usize, StreamFault> {
     let mut declared = None;
     let mut has_type = false;
     let mut lines = Fields { rest: head };

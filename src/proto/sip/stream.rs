@@ -193,7 +193,7 @@ impl Framer {
                 },
                 Progress::Head(scan) => match self.scan_head(scan)? {
                     Some(head_bytes) => {
-                        let body_bytes = length::body_bytes(&self.buffer[..head_bytes], &self.limits)?;
+                        let body_bytes = length::content_length(&self.buffer[..head_bytes], &self.limits)?;
                         self.progress = Progress::Body { head_bytes, body_bytes };
                     }
                     None => return Ok(None),
@@ -269,7 +269,7 @@ impl Framer {
 
     fn cut(&self, head_bytes: usize, body_bytes: usize) -> Frame {
         let head = &self.buffer[..head_bytes];
-        let text = latin1::to_utf8(head);
+        let text = latin1::latin1_to_utf8(head);
         let parsed = parse::head(text.as_bytes(), self.limits.headers_max).and_then(|(start, headers)| {
             // The body is copied, so that a stored message does not keep the flow's buffer in memory.
             let body = Bytes::copy_from_slice(&self.buffer[head_bytes..head_bytes + body_bytes]);

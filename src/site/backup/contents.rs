@@ -34,7 +34,7 @@ const PAST_CALLS: [&str; 2] = [RecordType::CallJournal.prefix(), RecordType::Ear
 /// State that the nodes build again by themselves, idempotency keys, and join tokens.
 const REBUILT: [&str; 9] = [
     dialling::PREFIX,
-    issued_tokens::KEY,
+    issued_tokens::ISSUED_TOKENS_KEY,
     "site/address/",
     "site/calls/",
     "site/mail/",

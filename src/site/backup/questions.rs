@@ -12,7 +12,11 @@ use crate::people::machine::State;
 use crate::people::register::PersonRegistry;
 
 /// Call it after the registry is restored, and before the users are.
-pub(super) async fn restore(list: &UserList, registry: &PersonRegistry, saved: &[Record]) -> Result<(), UserRefused> {
+pub(super) async fn restore_questions(
+    list: &UserList,
+    registry: &PersonRegistry,
+    saved: &[Record],
+) -> Result<(), UserRefused> {
     let mut conflicts = Vec::new();
     for record in saved {
         if let Ok(conflict) = part_of::<IdentityConflict, IdentityConflict>(record)

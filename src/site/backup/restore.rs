@@ -181,7 +181,7 @@ impl Backups {
         });
         records.add_removals(&saved_removals).await.map_err(interrupted)?;
         people.restore().await.map_err(interrupted)?;
-        questions::restore(list, &registry, &contents.conflicts).await.map_err(interrupted)?;
+        questions::restore_questions(list, &registry, &contents.conflicts).await.map_err(interrupted)?;
         report.accounts = accounts::restore(&target.accounts, &book, &people, &is_removed).await?;
         // Before the people's records, whose older missed calls would be converted a second time.
         report.call_backs =
@@ -193,7 +193,8 @@ impl Backups {
         if !terms.dry_run {
             report.call_backs.restored += self.people.restore_missed_calls(with_calls).await.map_err(interrupted)?;
         }
-        report.tokens = tokens::restore(records, take(&mut contents.tokens), &is_revoked).await.map_err(interrupted)?;
+        report.tokens =
+            tokens::restore_tokens(records, take(&mut contents.tokens), &is_revoked).await.map_err(interrupted)?;
         report.contacts = self.users.restore_contacts(list, take(&mut contents.contacts), is_removed.clone()).await?;
         report.users = list.restore(take(&mut contents.users), is_removed).await.map_err(interrupted)?;
         if !terms.dry_run {

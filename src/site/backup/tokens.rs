@@ -9,7 +9,7 @@ use lyncpin_proto::machine::restore::{Skip, Tally};
 pub(super) type IsRevoked = dyn Fn(&str) -> bool + Sync;
 
 /// Restores those of the site.
-pub(super) async fn restore(
+pub(super) async fn restore_tokens(
     records: &Records,
     saved: Vec<Record>,
     is_revoked: &IsRevoked,

@@ -116,7 +116,7 @@ async fn check_over(
             && caller != phone.as_str()
             && functions.iter().all(|one| one.is_possible())
         {
-            trial::run(&mut conversation, caller, phone, &mut functions).await;
+            trial::test_call(&mut conversation, caller, phone, &mut functions).await;
         }
         found.phones.push(PhoneTestView { phone: phone.clone(), functions });
     }

@@ -14,7 +14,7 @@ const RINGS_FOR: Duration = Duration::from_secs(2);
 const EVENT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Makes a test call and records for each function whether it works. The first failure ends the call.
-pub async fn run(link: &mut Conversation, caller: &str, phone: &str, functions: &mut [FunctionView]) {
+pub async fn test_call(link: &mut Conversation, caller: &str, phone: &str, functions: &mut [FunctionView]) {
     let mut placed = None;
     let mut rung = None;
     for step in [MAKE, ANSWER, HOLD, RESUME, END] {

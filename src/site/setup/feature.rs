@@ -26,7 +26,7 @@ use crate::setup::admission::{
 };
 use crate::setup::balancer::Balancer;
 use crate::setup::credentials::{Credentials, page_names};
-use crate::setup::issued_tokens::{IssuedTokens, KEY};
+use crate::setup::issued_tokens::{ISSUED_TOKENS_KEY, IssuedTokens};
 use crate::setup::token::{Fingerprint, JoinToken, MachineRole};
 
 pub struct Setup {
@@ -130,7 +130,7 @@ impl Setup {
             tokens.add(token.fingerprint(), expires_at_ms);
             Ok::<_, !>(Edit::Put(tokens))
         };
-        self.records()?.edit(KEY, add).await.map_err(ApiError::failed)?;
+        self.records()?.edit(ISSUED_TOKENS_KEY, add).await.map_err(ApiError::failed)?;
         Ok(JoinTokenView { command: format!("lyncpin join {token}"), expires_at_ms })
     }
 
@@ -143,10 +143,10 @@ impl Setup {
             tokens.redeem(token.fingerprint(), machine, now_ms()).map(|()| Edit::Put(tokens))
         };
         // On a copy first: a client without a valid token causes no work, and gets no facts about the pair.
-        let stored = self.records()?.load::<IssuedTokens>(KEY).map_err(ApiError::failed)?;
+        let stored = self.records()?.load::<IssuedTokens>(ISSUED_TOKENS_KEY).map_err(ApiError::failed)?;
         redeem(stored.as_ref().map(|stored| &stored.value)).map_err(ApiError::refused)?;
         let admission = self.admission(token.role, &request).await?;
-        match self.records()?.edit(KEY, redeem).await {
+        match self.records()?.edit(ISSUED_TOKENS_KEY, redeem).await {
             Ok(()) => Ok(admission),
             Err(EditError::Rejected(refusal)) => Err(ApiError::refused(refusal)),
             Err(error) => Err(ApiError::failed(error)),

@@ -8,7 +8,7 @@ use super::admission::JoinRefusal;
 use super::token::Fingerprint;
 
 /// A restore skips it: a used token would work again.
-pub(crate) const KEY: &str = RecordType::JoinTokens.prefix();
+pub(crate) const ISSUED_TOKENS_KEY: &str = RecordType::JoinTokens.prefix();
 /// A further token replaces the oldest one.
 const TOKENS_MAX: usize = 32;
 

@@ -10,7 +10,7 @@ pub(super) fn line_server_filter(host: &str) -> String {
 
 /// Rewrites the forms that Microsoft's tools accept to that of RFC 4515: a filter without its outer brackets,
 /// `(!company=Contoso)`, and spaces between the parts. A value contains no bracket, so none is changed.
-pub(super) fn standard_form(filter: &str) -> String {
+pub(super) fn standard_filter(filter: &str) -> String {
     let filter = filter.trim();
     let whole = if filter.starts_with('(') { filter.to_owned() } else { format!("({filter})") };
     let mut standard = String::new();
@@ -40,7 +40,7 @@ mod tests {
             ("(!flags:1.2.840.113556.1.4.803:=2)", "(!(flags:1.2.840.113556.1.4.803:=2))"),
             ("(& (!a=1) (! b=x y)\n(!(c=!)) )", "(&(!(a=1))(!(b=x y))(!(c=!)))"),
         ] {
-            assert_eq!(standard_form(written), standard);
+            assert_eq!(standard_filter(written), standard);
             assert!(is_filter(standard), "{standard}");
         }
     }
@@ -48,7 +48,7 @@ mod tests {
     proptest! {
         #[test]
         fn a_standard_filter_stays_as_it_is(text in r"(\(|\)|\(!|\([&|]|\(a=[b !ä]{1,3}\)| ){0,8}") {
-            let standard = standard_form(&text);
+            let standard = standard_filter(&text);
             prop_assert!(!is_filter(&text) || standard == text, "{standard}");
         }
     }

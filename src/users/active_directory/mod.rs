@@ -153,7 +153,7 @@ impl ActiveDirectory {
 /// Checks the LDAP filter of a configuration.
 pub fn filter_fault(config: &Config) -> Option<Diagnostic> {
     let filter = config.active_directory.filter.as_ref()?;
-    let is_good = connection::is_filter(&filter::standard_form(filter));
+    let is_good = connection::is_filter(&filter::standard_filter(filter));
     (!is_good).then(|| {
         Diagnostic::fault("ldap_filter", "active_directory.filter")
             .value(format!("{filter:?}"))

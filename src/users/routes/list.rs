@@ -243,7 +243,7 @@ async fn save(state: &AdminState, sender: &Identity, mut id: String, expected: u
     let concerned = Extension(AuditTarget { user: appearance.sip.clone(), name: person.name.clone() });
     let saving = async {
         let users = Users::for_change(&*state.backend())?;
-        own_person::check_entry(&users, sender, before.as_ref(), Some(&user))?;
+        own_person::check_own_entry(&users, sender, before.as_ref(), Some(&user))?;
         users.register().change_entry(None, Box::pin(users.save_user(user, expected))).await
     };
     match saving.await {
@@ -279,7 +279,7 @@ async fn remove(
     let before = current(&state, id.clone()).await.map(entry_of);
     let removing = async {
         let users = Users::for_change(&*state.backend())?;
-        own_person::check_entry(&users, &sender, before.as_ref(), None)?;
+        own_person::check_own_entry(&users, &sender, before.as_ref(), None)?;
         users.register().change_entry(Some(&id), Box::pin(users.remove_user(id.clone(), version))).await
     };
     let removed = removing.await;

@@ -9,7 +9,7 @@ use crate::feature::Users;
 use crate::identity::Description;
 
 /// `before`: `None` if the entry is new. `after`: `None` if it is removed.
-pub(super) fn check_entry(
+pub(super) fn check_own_entry(
     users: &Users,
     sender: &Identity,
     before: Option<&ListedUser>,

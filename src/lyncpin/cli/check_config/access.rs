@@ -4,7 +4,7 @@ use lyncpin_proto::config::{Config, Diagnostic, Lines, Network};
 
 const PEERS: &str = "sip.trusted_peers";
 
-pub(super) fn check(config: &Config, lines: &Lines) -> Vec<Diagnostic> {
+pub(super) fn check_access(config: &Config, lines: &Lines) -> Vec<Diagnostic> {
     let diagnostics = [new_token(config), no_front_ends(config, lines), whole_machine(config)].into_iter().flatten();
     diagnostics.map(|diagnostic| Diagnostic { line: lines.of(&diagnostic.key), ..diagnostic }).collect()
 }
@@ -63,7 +63,7 @@ mod tests {
         ] {
             let checked = examine(&parts.concat());
             let rules: Vec<_> =
-                check(&checked.config, &checked.lines).iter().map(|diagnostic| diagnostic.rule).collect();
+                check_access(&checked.config, &checked.lines).iter().map(|diagnostic| diagnostic.rule).collect();
             assert_eq!(rules.join(" "), expected, "{parts:?}");
         }
     }

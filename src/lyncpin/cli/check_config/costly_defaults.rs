@@ -2,7 +2,7 @@
 
 use lyncpin_proto::config::{Checked, VoterRole};
 
-pub(super) fn notes(Checked { config, lines, .. }: &Checked) -> Vec<String> {
+pub(super) fn costly_defaults(Checked { config, lines, .. }: &Checked) -> Vec<String> {
     let mut notes = Vec::new();
     if config.calls.watch.is_none() && config.has_webhooks() {
         notes.push(

@@ -84,8 +84,9 @@ impl Report {
     /// upgrade, and one whose users file is held back starts with its copy.
     fn strict(path: &Path) -> Self {
         let checked = load(path);
-        let of_access = if checked.has_faults() { Vec::new() } else { access::check(&checked.config, &checked.lines) };
-        let notes = costly_defaults::notes(&checked);
+        let of_access =
+            if checked.has_faults() { Vec::new() } else { access::check_access(&checked.config, &checked.lines) };
+        let notes = costly_defaults::costly_defaults(&checked);
         let changed_default = unstated_without_quorum(&checked);
         let (Self { file, links, users, problems: mut diagnostics, .. }, config, users_file) =
             Self::from_checked(path, checked);

@@ -10,7 +10,7 @@ use super::call::{Call, Method};
 use super::table::table;
 use super::{Ctl, Failed, print_json, read};
 
-const PATH: &str = "/api/v1/tokens";
+const TOKENS_PATH: &str = "/api/v1/tokens";
 
 #[derive(Debug, Subcommand)]
 pub enum CrmToken {
@@ -33,16 +33,16 @@ pub enum CrmToken {
 
 impl CrmToken {
     pub(super) fn run(&self, ctl: &Ctl, call: &Call, out: &mut impl Write) -> Result<(), Failed> {
-        let listed = || read::<Vec<TokenView>>(call.get(PATH)?);
+        let listed = || read::<Vec<TokenView>>(call.get(TOKENS_PATH)?);
         match self {
-            Self::List if ctl.json => print_json(out, &call.get(PATH)?),
+            Self::List if ctl.json => print_json(out, &call.get(TOKENS_PATH)?),
             Self::List => {
                 let row = |token: TokenView| vec![token.name, token.scope.name().to_owned(), token.id];
                 Ok(table(out, &["NAME", "SCOPE", "ID"], &listed()?.into_iter().map(row).collect::<Vec<_>>())?)
             }
             Self::Add { name, scope } => {
                 let request = json!({ "name": name, "scope": scope }).to_string();
-                let created = call.send(Method::Post, PATH, request.as_bytes())?;
+                let created = call.send(Method::Post, TOKENS_PATH, request.as_bytes())?;
                 if ctl.json {
                     return print_json(out, &created);
                 }
@@ -51,7 +51,7 @@ impl CrmToken {
             Self::Revoke { name } => {
                 let token = listed()?.into_iter().find(|token| token.name == *name);
                 let token = token.ok_or_else(|| Failed::Reason(format!("there is no token {name}")))?;
-                ctl.act(call, Method::Delete, &format!("{PATH}/{}", token.id), out)
+                ctl.act(call, Method::Delete, &format!("{TOKENS_PATH}/{}", token.id), out)
             }
         }
     }

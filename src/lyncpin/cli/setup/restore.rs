@@ -124,7 +124,7 @@ impl<'a> Restore<'a> {
         };
 
         if stage != Stage::LacksKey
-            && let Some(place) = running_site::find(&backup.site, own, own_cluster.as_deref())
+            && let Some(place) = running_site::find_running_site(&backup.site, own, own_cluster.as_deref())
         {
             return Err(SetupError::SiteRuns { place });
         }

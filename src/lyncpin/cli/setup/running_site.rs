@@ -19,7 +19,7 @@ use crate::cli::tls_config;
 const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A place at which the site answers. An interrupted restore, at `own` and with the name `own_cluster`, does not count.
-pub(super) fn find(site: &SavedSite, own: IpAddr, own_cluster: Option<&str>) -> Option<String> {
+pub(super) fn find_running_site(site: &SavedSite, own: IpAddr, own_cluster: Option<&str>) -> Option<String> {
     std::thread::scope(|scope| {
         let mut probes = Vec::new();
         for node in &site.nodes {

@@ -215,7 +215,7 @@ On the admin page, add or import contacts for everybody under Phone book.
     pub async fn begin(&self) -> io::Result<()> {
         let alice = self.lync_users.end;
         let dave = self.lync_users.end + PEOPLE.len() - 1;
-        spawn_task(first_calls::make(alice.to_string(), self.pbx.clone(), self.receiver.clone()));
+        spawn_task(first_calls::make_first_calls(alice.to_string(), self.pbx.clone(), self.receiver.clone()));
         self.pbx.request(&Request::OpenFrontDesk).await?;
         self.pbx.request(&Request::Dnd { device: dave.to_string(), on: true }).await.map(drop)
     }

@@ -16,7 +16,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 const TALK: Duration = Duration::from_secs(1);
 
 /// Makes an outgoing, an answered and a missed call. `Err`: the phone system is down.
-pub async fn make(phone: String, pbx: PbxControl, receiver: Arc<Receiver>) -> io::Result<()> {
+pub async fn make_first_calls(phone: String, pbx: PbxControl, receiver: Arc<Receiver>) -> io::Result<()> {
     let [missed, answered, dialled] = CUSTOMERS.map(|customer| customer.number);
     for number in [dialled, answered, missed] {
         let request = match number == dialled {

@@ -156,7 +156,7 @@ impl UsersCommand {
             }
             Action::Import { import, answers } => import.run(&call()?, "user", &answers.into(), self.json, out),
             Action::Questions if self.json => print_json(out, &call()?.get(QUESTIONS)?),
-            Action::Questions => Ok(questions::list(out, &read(call()?.get(QUESTIONS)?)?)?),
+            Action::Questions => Ok(questions::list_questions(out, &read(call()?.get(QUESTIONS)?)?)?),
             Action::Answer(answers) => self.post(QUESTIONS, &Answers::from(answers), out),
             Action::Undo { id } => self.post(QUESTIONS, &Answers { undo: id.clone(), ..Answers::default() }, out),
             Action::AcceptLoss => self.done(&call()?.send(Method::Post, "/api/v1/reload?accept_loss=true", &[])?, out),

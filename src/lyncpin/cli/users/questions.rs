@@ -31,7 +31,7 @@ impl From<&AnswerOptions> for Answers {
     }
 }
 
-pub(super) fn list(out: &mut impl Write, view: &QuestionsView) -> io::Result<()> {
+pub(super) fn list_questions(out: &mut impl Write, view: &QuestionsView) -> io::Result<()> {
     if view.questions.is_empty() {
         writeln!(out, "No question is open.")?;
     } else {

@@ -15,7 +15,7 @@ pub(super) fn has_room(node: &Node) -> bool {
 }
 
 /// Takes sessions or calls that have stopped at the other node, with one entry of the log, and starts them.
-pub async fn take(node: &Arc<Node>, offers: &[Offer]) -> PeerReply {
+pub async fn take_as_successor(node: &Arc<Node>, offers: &[Offer]) -> PeerReply {
     let family = offers.first().map_or(Family::Sessions, |offer| Family::of(&offer.session));
     let has_room = match family {
         Family::Sessions => has_room(node),
@@ -35,7 +35,7 @@ pub async fn take(node: &Arc<Node>, offers: &[Offer]) -> PeerReply {
         }
         // One record that has changed must not keep the others back.
         Err(refused) if refused.is_definite() && offers.len() > 1 => {
-            let each = join_all(offers.chunks(1).map(|one| Box::pin(take(node, one)))).await;
+            let each = join_all(offers.chunks(1).map(|one| Box::pin(take_as_successor(node, one)))).await;
             each.into_iter().find(|taking| *taking != PeerReply::Taken).unwrap_or(PeerReply::Taken)
         }
         Err(refused) => {

@@ -117,7 +117,7 @@ impl LinkActor {
             Ok(outputs) => {
                 if let Some(Pending { session: Some(session), .. }) = self.pending.get(&invoke_id) {
                     (self.on_sent)(invoke_id, session);
-                    trace::sent(&self.tap, &self.config.name, session, service);
+                    trace::trace_sent(&self.tap, &self.config.name, session, service);
                 }
                 self.handle_outputs(outputs)
             }
@@ -167,7 +167,7 @@ impl LinkActor {
             self.phones.complete(receipt, &result, now);
         }
         if let Some(session) = &pending.session {
-            trace::received(&self.tap, &self.config.name, session, &result);
+            trace::trace_received(&self.tap, &self.config.name, session, &result);
             self.judge(session, pending.subject, &result, now);
         }
 

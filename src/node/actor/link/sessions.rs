@@ -157,7 +157,7 @@ impl LinkActor {
             match notice {
                 Notice::Deliver(session, message) => {
                     if let FromLink::Event(event) = &message {
-                        trace::reported(&self.tap, &self.config.name, &session, event);
+                        trace::trace_reported(&self.tap, &self.config.name, &session, event);
                     }
                     self.deliver(&session, message);
                 }

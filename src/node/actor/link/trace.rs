@@ -23,19 +23,19 @@ impl LinkActor {
     }
 }
 
-pub(super) fn sent(tap: &Tap, link: &str, session: &SessionId, service: Service) {
+pub(super) fn trace_sent(tap: &Tap, link: &str, session: &SessionId, service: Service) {
     tap.cti(Direction::Out, link, session, || written(Payload::Service(service)));
 }
 
 /// The PBX's answer, or the reason why there is none.
-pub(super) fn received(tap: &Tap, link: &str, session: &SessionId, result: &Result<Outcome, LinkFailed>) {
+pub(super) fn trace_received(tap: &Tap, link: &str, session: &SessionId, result: &Result<Outcome, LinkFailed>) {
     tap.cti(Direction::In, link, session, || match result {
         Ok(outcome) => written(Payload::Outcome(outcome.clone())),
         Err(error) => (format!("no answer: {error}"), Vec::new()),
     });
 }
 
-pub(super) fn reported(tap: &Tap, link: &str, session: &SessionId, event: &Event) {
+pub(super) fn trace_reported(tap: &Tap, link: &str, session: &SessionId, event: &Event) {
     tap.cti(Direction::In, link, session, || written(Payload::Event(event.clone())));
 }
 

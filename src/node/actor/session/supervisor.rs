@@ -10,7 +10,7 @@ use crate::actor::node::Node;
 use crate::supervision::dynamic::{DynamicEvent, DynamicSupervisor, Executor, Plan};
 
 /// Creates the supervisor and registers it with the node, once. It restarts sessions only while it is run.
-pub fn install(node: &Arc<Node>, executors: Vec<Executor>) -> DynamicSupervisor<SessionId> {
+pub fn install_supervisor(node: &Arc<Node>, executors: Vec<Executor>) -> DynamicSupervisor<SessionId> {
     let (for_start, for_events) = (Arc::downgrade(node), Arc::downgrade(node));
     let mut plan = Plan::new(move |id: &SessionId, starter| match for_start.upgrade() {
         Some(node) => start::start(&node, id, starter),

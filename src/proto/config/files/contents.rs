@@ -58,7 +58,7 @@ impl KnownFile {
                 let has_hanging_neighbour = pending::unanswered().iter().any(|other| other.parent() == path.parent());
                 let timeout = if has_hanging_neighbour { NEIGHBOUR_TIMEOUT } else { READ_TIMEOUT };
                 let reusable = if access == Access::ReadIfChanged { self.last.clone() } else { None };
-                pending::spawn(path, timeout, move |path| fetch_and_store(path, reusable))?;
+                pending::spawn_pending(path, timeout, move |path| fetch_and_store(path, reusable))?;
                 *self.running.insert((Instant::now(), timeout))
             }
         };
@@ -70,7 +70,7 @@ impl KnownFile {
 }
 
 /// The answer of an access that begins after this call. If that takes too long, it is the last answer.
-pub(super) fn answer(path: &Path, access: Access) -> io::Result<Arc<Answer>> {
+pub(super) fn last_answer(path: &Path, access: Access) -> io::Result<Arc<Answer>> {
     let mut files = FILES.lock();
     let file = files.entry(path.to_owned()).or_default();
     // An access in progress may have missed a change that the caller expects.

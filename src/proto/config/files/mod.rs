@@ -73,7 +73,7 @@ pub fn read_into(mut buffer: Vec<u8>, path: &Path, bytes_max: u64) -> io::Result
     if is_direct(path) {
         return read_directly(buffer, path, bytes_max);
     }
-    match &contents::answer(path, Access::Read)?.content {
+    match &contents::last_answer(path, Access::Read)?.content {
         Ok(Some(bytes)) => {
             bytes.as_slice().take(bytes_max).read_to_end(&mut buffer)?;
             Ok(buffer)
@@ -88,7 +88,7 @@ pub fn stamp(path: &Path) -> io::Result<Stamp> {
     if is_direct(path) {
         return stamp_directly(path);
     }
-    let answer = contents::answer(path, Access::ReadIfChanged)?;
+    let answer = contents::last_answer(path, Access::ReadIfChanged)?;
     if matches!(answer.content, Ok(None)) && is_unanswered(path) {
         // No content belongs to the last stamp. The caller must see a change when the file answers again.
         return Err(timed_out());
@@ -109,7 +109,7 @@ pub fn attempt<T: Send + 'static>(
         return Err(timed_out());
     }
     let (sender, result) = sync_channel(1);
-    pending::spawn(path, timeout, move |path| {
+    pending::spawn_pending(path, timeout, move |path| {
         // Err: the caller no longer waits.
         let _ = sender.send(work(path));
     })?;

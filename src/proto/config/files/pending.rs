@@ -39,7 +39,11 @@ pub fn watch<T>(path: &Path, timeout: Duration, work: impl FnOnce() -> T) -> T {
 }
 
 /// Does work on a new thread. It belongs to no runtime, because a runtime waits for its threads when it ends.
-pub(super) fn spawn(path: &Path, timeout: Duration, work: impl FnOnce(&Path) + Send + 'static) -> io::Result<()> {
+pub(super) fn spawn_pending(
+    path: &Path,
+    timeout: Duration,
+    work: impl FnOnce(&Path) + Send + 'static,
+) -> io::Result<()> {
     let pending = Pending::begin(path, timeout);
     std::thread::Builder::new().name("file".into()).spawn(move || {
         work(&pending.path);

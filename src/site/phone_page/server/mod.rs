@@ -78,8 +78,8 @@ pub async fn serve_phone_page(
     let app = Router::new().route("/livez", get(livez)).route("/readyz", get(readyz));
     let app = app.with_state(state.clone());
     let api = router(state.clone()).route_layer(middleware::from_fn(note_visitor));
-    let app = other_nodes::permit(app.merge(page::phone_routes(server.api)).merge(api), &config.nodes);
-    let redirect = redirect::from_config(config);
+    let app = other_nodes::permit_other_nodes(app.merge(page::phone_routes(server.api)).merge(api), &config.nodes);
+    let redirect = redirect::redirect_of(config);
     let config = config.listeners();
 
     let certificate = engine(&config, copies, "phone_page", server.slot.page_certificate.clone())?;

@@ -17,7 +17,7 @@ const NODES_HEADER: HeaderName = HeaderName::from_static("lyncpin-nodes");
 const CONNECT_SELF: &str = "connect-src 'self'";
 
 /// Without addresses, a page sends requests only to the address that it was loaded from.
-pub(super) fn permit(app: Router, nodes: &[String]) -> Router {
+pub(super) fn permit_other_nodes(app: Router, nodes: &[String]) -> Router {
     if nodes.is_empty() {
         app
     } else {

@@ -9,7 +9,7 @@ use lyncpin_proto::config::{Admin, ListenAddress, PhonePage, Security};
 const HTTPS_PORT: u16 = 443;
 
 /// The listener, and its router. `None`: nothing is redirected.
-pub(super) fn from_config(page: &PhonePage) -> Option<(Admin, Router)> {
+pub(super) fn redirect_of(page: &PhonePage) -> Option<(Admin, Router)> {
     let ListenAddress { host, port: page_port, .. } = page.secure_listener()?.clone();
     let listen = vec![ListenAddress { security: Security::Tcp, host, port: page.redirect_port? }];
     let app = Router::new().fallback(async move |headers: HeaderMap, uri: Uri| redirect(&headers, &uri, page_port));

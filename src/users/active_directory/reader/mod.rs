@@ -22,7 +22,7 @@ pub use self::survey::Survey;
 use super::account::{Account, FLAGS, LeftOut, Mapping, SIP};
 use super::cause::{Cause, LogOn, NotRead};
 use super::entry::{Entry, Guid};
-use super::filter::{line_server_filter, standard_form};
+use super::filter::{line_server_filter, standard_filter};
 use super::forest::{Domain, SchemaAttribute, domain_of};
 use super::gap::Gap;
 use crate::files::Loss;
@@ -285,7 +285,7 @@ impl<C: Controller> Reader<C> {
     }
 
     fn custom_filter(&self) -> String {
-        self.settings.filter.as_deref().map(standard_form).unwrap_or_default()
+        self.settings.filter.as_deref().map(standard_filter).unwrap_or_default()
     }
 
     /// The filter for the accounts that are meant to control a phone and also fit `more`. `None`: no account is.

@@ -18,12 +18,12 @@ use crate::cli::ctl::{Call, Failed, NodeOptions};
 const INSTALLED: &str = "/etc/lyncpin/lyncpin.toml";
 
 /// `only`: names of sections; empty for all.
-pub(super) fn run(node: &NodeOptions, call: &Call, base: u64, only: &[String]) -> Result<Done, Failed> {
+pub(super) fn adopt(node: &NodeOptions, call: &Call, base: u64, only: &[String]) -> Result<Done, Failed> {
     if node.admin.is_some() && node.config.is_none() {
         return Err(Failed::Reason("run this on the node itself: without --admin, or with --config FILE".to_owned()));
     }
     let path = node.config.as_deref().unwrap_or(Path::new(INSTALLED));
-    let file = upload::read(path)?;
+    let file = upload::read_upload(path)?;
     let mut sections = file.shared();
     sections.retain(|name, _| only.is_empty() || only.contains(name));
     let names: Vec<String> = sections.keys().cloned().collect();

@@ -80,7 +80,9 @@ impl ConfigCommand {
                 print_changes(&checked, ctl.json, out)?;
                 return if checked.changes.is_empty() { Ok(()) } else { Err(Failed::Reported) };
             }
-            Self::Adopt { sections } => return ctl.done(&adopt::run(&ctl.node, call, present.version, sections)?, out),
+            Self::Adopt { sections } => {
+                return ctl.done(&adopt::adopt(&ctl.node, call, present.version, sections)?, out);
+            }
             Self::Apply { file, comment, force } => {
                 let change = SettingsChange { comment: comment.clone(), force: *force, ..change_to(file, &present)? };
                 if !force && change.sections.values().all(Value::is_null) {
@@ -109,7 +111,7 @@ fn post(call: &Call, path: &str, body: &Value) -> Result<SettingsChangedView, Fa
 
 /// Stored sections that the file lacks are removed.
 fn change_to(path: &Path, present: &SettingsView) -> Result<SettingsChange, Failed> {
-    let file = upload::read(path)?;
+    let file = upload::read_upload(path)?;
     let mut sections = upload::with_contents(file.site.clone(), file.parent())?;
     for name in SECTIONS.into_iter().chain(file.machine.iter().flatten().map(|(name, _)| name.as_str())) {
         // The node refuses the name of any other section.

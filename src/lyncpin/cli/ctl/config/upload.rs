@@ -16,7 +16,7 @@ use crate::cli::ctl::Failed;
 const FILE_BYTES_MAX: u64 = 256 * 1024;
 
 /// The node checks the keys and values.
-pub(super) fn read(path: &Path) -> Result<ConfigFile, Failed> {
+pub(super) fn read_upload(path: &Path) -> Result<ConfigFile, Failed> {
     let file = ConfigFile::read(path);
     let mut diagnostics = file.checked.diagnostics.iter();
     match diagnostics.find(|diagnostic| matches!(diagnostic.rule, "unreadable" | "syntax" | "too_long" | "encoding")) {
