@@ -13,9 +13,7 @@ use crate::lineage::Lineage;
 use crate::machine::{Machine, Reply};
 use crate::raft::{LogId, Snapshot, SnapshotMeta, StoredMembership, Types};
 use crate::records::Records;
-use crate::snapshot_format::SnapshotImage;
-use crate::snapshot_store::SnapshotStore;
-use crate::snapshot_transfer::SnapshotTransfer;
+use crate::snapshot::{SnapshotImage, SnapshotStore, SnapshotTransfer};
 
 pub type Raft = openraft::Raft<Types, Applier>;
 

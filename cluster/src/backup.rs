@@ -8,7 +8,7 @@ use std::io::{self, Write};
 
 use crate::machine::Snapshot;
 use crate::record::Record;
-use crate::snapshot_format::{SnapshotDecoder, SnapshotImage};
+use crate::snapshot::{SnapshotDecoder, SnapshotImage};
 use crate::store::Member;
 
 const MAGIC: &[u8] = b"LYNCPIN-BACKUP 1\n";

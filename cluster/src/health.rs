@@ -19,8 +19,8 @@ use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
-use crate::body::Body;
 use crate::mutant::{Mutant, mutant};
+use crate::record::Body;
 
 /// Time limit of one probe, as of an append.
 pub const PROBE_TIMEOUT: Duration = Duration::from_secs(2);

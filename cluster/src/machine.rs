@@ -7,9 +7,8 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::body::Body;
 use crate::mutant::{Mutant, mutant};
-use crate::record::{Change, Claims, Incarnation, Record, Refusal, SITE};
+use crate::record::{Body, Change, Claims, Incarnation, Record, Refusal, SITE};
 
 /// A command to the state machine: one entry of the log.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

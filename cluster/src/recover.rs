@@ -11,12 +11,10 @@ use openraft::storage::{RaftLogReader, RaftLogStorage};
 use openraft::{EntryPayload, Membership};
 
 use crate::log::identity::Identity;
-use crate::log::store_folder;
-use crate::log::{Log, OpenError};
+use crate::log::{Log, OpenError, store_folder};
 use crate::machine::Machine;
 use crate::raft::{LogId, SnapshotMeta, StoredMembership, Vote, Voter};
-use crate::snapshot_format::SnapshotImage;
-use crate::snapshot_store::SnapshotStore;
+use crate::snapshot::{SnapshotImage, SnapshotStore};
 
 /// Folder in which the recovered store is built before it replaces the old one.
 const NEXT: &str = "recovering";

@@ -37,12 +37,13 @@ pub mod server;
 mod verdict;
 pub mod view;
 
+pub use lyncpin_proto::machine::access::Role;
+
 pub use self::auth::password::hash_of;
 pub use self::auth::token::create_token_file;
-pub use self::backend::not_ready::{MissingVoters, NotReady};
 pub use self::backend::refusal::{Failure, Refusal};
-pub use self::backend::{AlertSource, ApiError, Author, Backend, NodeCommand};
-pub use self::events::event::{Event, NodeEvent};
+pub use self::backend::{AlertSource, ApiError, Author, Backend, MissingVoters, NodeCommand, NotReady};
+pub use self::events::{Event, NodeEvent};
 pub use self::http::OPERATOR_HEADER;
 pub use self::http::masking::is_masked_id;
 pub use self::metrics::seconds_until;
@@ -51,10 +52,8 @@ pub use self::server::{AdminServer, StartError, check_certificate, check_secret}
 pub use self::verdict::phones::missing_links;
 pub use self::verdict::{Redundancy, stop};
 pub use self::view::features::{BackupView, PresencePoolView, PresenceView, TrunkPeerView, TrunkView};
-pub use self::view::figures::Figures;
 pub use self::view::health::{AlertView, HealthStatus, Level, RefusedPhoneView, RefusedPhonesView, ServerPhonesView};
-pub use self::view::role::Role;
 pub use self::view::{
-    CallView, ClusterView, Done, DrainEndedView, DrainedView, LinkView, NearestView, NodeView, Readiness, RefusalView,
-    SeenNode, ServiceView, SessionView, TakeoverView, Trouble, UsersFileView, UsersView, VoterView,
+    CallView, ClusterView, Done, DrainEndedView, DrainedView, Figures, LinkView, NearestView, NodeView, Readiness,
+    RefusalView, SeenNode, ServiceView, SessionView, TakeoverView, Trouble, UsersFileView, UsersView, VoterView,
 };

@@ -1,5 +1,9 @@
 //! The interface of a driver: a codec that tracks its open requests and does no I/O.
 
+use std::future::Future;
+use std::io;
+use std::pin::Pin;
+
 use lyncpin_proto::alert::Alert;
 use lyncpin_proto::csta::Service;
 use lyncpin_proto::id::Timestamp;
@@ -7,13 +11,15 @@ use lyncpin_proto::machine::link::{InvokeId, LinkRequest, Received, Unreadable};
 use lyncpin_proto::machine::phone_book::NamedPhone;
 use lyncpin_proto::machine::whole_call::CallNews;
 use serde::{Deserialize, Serialize};
+use tokio::io::{AsyncRead, AsyncWrite};
 
+use super::CtiAddress;
 use super::asterisk::block::BlockError;
 use super::centre::{CentreReport, CentreRequest};
 use super::csta::frame::{FrameError, TooLong};
-use super::csta::invoke::InvokeTableFull;
 use super::icws::wire::LineError;
 use super::party_origins::IsAmbiguous;
+use crate::csta::connection::InvokeTableFull;
 
 /// Limit of unreadable documents in a row. After that, the peer is probably not the configured PBX.
 pub const UNREADABLE_IN_A_ROW_MAX: u32 = 16;
@@ -182,5 +188,31 @@ pub trait Driver: Send {
     fn tick(&mut self, now: Timestamp) -> Result<Vec<Output>, LinkBroken> {
         let _ = now;
         Ok(Vec::new())
+    }
+}
+
+// Opens the byte stream of a link. The caller provides it, so TLS and in-memory streams need no code here.
+
+/// A connection in both directions.
+pub trait ByteStream: AsyncRead + AsyncWrite + Unpin + Send {}
+
+impl<T: AsyncRead + AsyncWrite + Unpin + Send> ByteStream for T {}
+
+pub type BoxedStream = Box<dyn ByteStream>;
+
+/// A connection being made.
+pub type Connecting = Pin<Box<dyn Future<Output = io::Result<BoxedStream>> + Send>>;
+
+/// Opens one connection for each call. The link applies the time-out, so a dropped future must release everything.
+pub trait Connector: Send + Sync {
+    fn connect(&self, address: &CtiAddress) -> Connecting;
+
+    /// Lets a connector that logs users in by itself try their refused passwords again.
+    fn forget_refusals(&self) {}
+}
+
+impl<F: Fn(&CtiAddress) -> Connecting + Send + Sync> Connector for F {
+    fn connect(&self, address: &CtiAddress) -> Connecting {
+        self(address)
     }
 }

@@ -7,22 +7,23 @@
 
 #![cfg_attr(not(test), deny(clippy::unwrap_used, clippy::disallowed_methods))]
 
+// The phone systems.
+pub mod asterisk;
 pub mod centre;
-pub mod connector;
+pub mod csta;
+pub mod dmcc;
 pub mod driver;
+pub mod icws;
 mod party_origins;
 pub mod recording;
 mod systems;
 
-// The phone systems.
-pub mod asterisk;
-pub mod csta;
-pub mod dmcc;
-pub mod icws;
-
-pub use connector::{BoxedStream, ByteStream, Connecting, Connector};
-pub use driver::{Driver, EncodeError, LinkBroken, Output, SettingChange, UNREADABLE_IN_A_ROW_MAX};
 pub use lyncpin_proto::config::{CtiAddress, PhoneSystem};
-pub use lyncpin_proto::machine::service_request::{LinkFailed, RequestId};
+pub use lyncpin_proto::machine::effect::{LinkFailed, RequestId};
+
+pub use driver::{
+    BoxedStream, ByteStream, Connecting, Connector, Driver, EncodeError, LinkBroken, Output, SettingChange,
+    UNREADABLE_IN_A_ROW_MAX,
+};
 pub use party_origins::{IsAmbiguous, PartyOrigins};
 pub use systems::{connector, driver, driver_has_password};

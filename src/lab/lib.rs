@@ -15,7 +15,6 @@ pub mod pair;
 pub mod pbx;
 pub mod pbx_control;
 pub mod pool;
-pub mod ports;
 pub mod process;
 pub mod random;
 pub mod trunk;

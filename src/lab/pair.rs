@@ -1,12 +1,11 @@
 //! Two nodes and a witness as processes on this machine: `lyncpin up`, the tests and `chaos` use them.
 
-use std::fs;
-use std::io;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
+use std::{fs, io};
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -16,8 +15,8 @@ use parking_lot::{Mutex, MutexGuard};
 use ring::rand::{SystemRandom, generate};
 
 use super::balancer;
-use super::ports::free_address;
 use super::process::{Launch, Process};
+use crate::process::free_address;
 
 /// The id of the third voter, which serves no users.
 pub const WITNESS: u32 = 3;

@@ -1,8 +1,7 @@
 //! Tasks and random numbers for the actors. In the simulator they run on the task set of their simulated node, and
 //! depend only on the seed.
 
-pub use lyncpin_cluster::runtime::boxed::{spawn_blocking, spawn_local, spawn_task};
-pub use lyncpin_cluster::runtime::{blocking, polls, random, spawn};
+pub use lyncpin_cluster::runtime::{blocking, polls, random, spawn, spawn_blocking, spawn_local, spawn_task};
 
 /// Runs long work on another thread. If it panics, the caller panics with the same payload.
 pub async fn run_blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {

@@ -1,11 +1,14 @@
 //! The node's child that synchronises presence, and what administrators see of it.
 
+use std::collections::BTreeSet;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use lyncpin_admin::feature::start_error::StartError;
 use lyncpin_admin::feature::tls::Engines;
-use lyncpin_admin::feature::{Context, Feature};
+use lyncpin_admin::feature::{Context, Feature, StartError};
+use lyncpin_admin::metrics::Kind::{Counter, Gauge};
+use lyncpin_admin::metrics::list::counted;
+use lyncpin_admin::metrics::{Metric, Sample, Scrape};
 use lyncpin_admin::{PresencePoolView, PresenceView, ServiceView};
 use lyncpin_cti::centre::CentreRequest;
 use lyncpin_node::actor::messages::ToCentre;
@@ -16,12 +19,13 @@ use lyncpin_node::supervision::spec::ChildSpec;
 use lyncpin_node::transport::{ConnectOptions, Connector, Gate, TlsClient, TlsEngine, TlsError, chain, watch};
 use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::config::{Config, PresencePool};
+use parking_lot::Mutex;
 use tokio::sync::mpsc::{Receiver, Sender};
 use tokio::time::{Instant, sleep};
 
 use super::machine::pool::Delayed;
 use crate::pool::{Control, PoolEvent, PoolRequest, connect};
-use crate::{ConnectPool, PoolState, PresenceState, RulesFile, Setup, domains_without_pool, run_until};
+use crate::{ConnectPool, RulesFile, Setup, domains_without_pool, run_until};
 
 /// Pause before a pool's certificate is loaded again.
 const CERTIFICATE_RETRY_DELAY: Duration = Duration::from_secs(5);
@@ -294,4 +298,131 @@ pub fn check_pool_certificates(config: &Config) -> Vec<(usize, StartError)> {
 /// A period of the configuration; 0: never.
 fn seconds(period_s: u32) -> Option<Duration> {
     (period_s > 0).then(|| Duration::from_secs(period_s.into()))
+}
+
+// The metrics of presence.
+
+pub const LIST: &[Metric] = &[
+    Metric {
+        name: "lyncpin_presence_people",
+        kind: Gauge,
+        help: "People whose presence this node synchronises.",
+        samples: |scrape| presence_samples(scrape, |presence| vec![Sample::new(presence.people as u64)]),
+    },
+    Metric {
+        name: "lyncpin_presence_pool_up",
+        kind: Gauge,
+        help: "1 if the Lync `pool` accepts presence. Only the node that synchronises presence reports it.",
+        samples: |scrape| {
+            let up = |pool: &PresencePoolView| Sample::labelled("pool", &pool.name, pool.is_up.into());
+            presence_samples(scrape, |presence| presence.pools.iter().map(up).collect())
+        },
+    },
+    Metric {
+        name: "lyncpin_presence_refused_people",
+        kind: Gauge,
+        help: "People for whom the Lync `pool` accepts no presence.",
+        samples: |scrape| {
+            let refused = |pool: &PresencePoolView| Sample::labelled("pool", &pool.name, pool.refused as u64);
+            presence_samples(scrape, |presence| presence.pools.iter().map(refused).collect())
+        },
+    },
+    Metric {
+        name: "lyncpin_presence_changes_total",
+        kind: Counter,
+        help: "Changes of presence that were sent, by `way`: to_lync or to_centre.",
+        samples: |scrape| presence_samples(scrape, |_| counted(scrape, "presence", "way", &["to_lync", "to_centre"])),
+    },
+];
+
+/// Samples of a node with Lync pools.
+fn presence_samples(scrape: &Scrape, samples: impl Fn(&PresenceView) -> Vec<Sample>) -> Vec<Sample> {
+    let presence = scrape.node.service.as_ref().and_then(|service| service.presence.as_ref());
+    presence.map(samples).unwrap_or_default()
+}
+
+// People and rules that are left out, by name. The node's status shows them.
+
+const NAMES_MAX: usize = 10;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Notices {
+    /// People whose synchronisation has crashed too often.
+    pub stopped: BTreeSet<Arc<str>>,
+    /// Accounts of the contact centre whose phone is not in the list of users.
+    pub unlisted: BTreeSet<Arc<str>>,
+    /// Statuses in the rules that no contact centre has.
+    pub unknown_statuses: BTreeSet<Arc<str>>,
+}
+
+impl Notices {
+    /// The kind, the text and the remedy of each line.
+    pub(crate) fn lines(&self) -> impl Iterator<Item = (AlertKind, String, &'static str)> {
+        let all = [
+            (
+                AlertKind::PresencePerson,
+                &self.stopped,
+                "presence is stopped after repeated crashes for",
+                "report this as a bug, with the log; a restart of the node or a change of the rules tries again",
+            ),
+            (
+                AlertKind::PresencePerson,
+                &self.unlisted,
+                "presence is not synchronised for accounts whose phone is not in the list of users:",
+                "add a user with this phone, or write \"no\" in the column presence of accounts_file",
+            ),
+            (
+                AlertKind::PresenceRules,
+                &self.unknown_statuses,
+                "the rules of presence name statuses that the contact centre does not have:",
+                "write each icStatus as in Interaction Administrator",
+            ),
+        ];
+        all.into_iter().filter(|(_, names, ..)| !names.is_empty()).map(|(kind, names, text, hint)| {
+            let listed: Vec<String> = names.iter().take(NAMES_MAX).map(|name| format!("\"{name}\"")).collect();
+            let more = names.len() - listed.len();
+            let more = if more > 0 { format!(" and {more} more") } else { String::new() };
+            (kind, format!("{text} {}{more}", listed.join(", ")), hint)
+        })
+    }
+}
+
+/// The state of the synchronisation, as the page and `lyncpin ctl` show it.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct State {
+    /// Whether this node does the work.
+    pub works_here: bool,
+    /// People who are synchronised, if it does.
+    pub people: usize,
+    pub pools: Vec<PoolState>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct PoolState {
+    pub name: String,
+    pub is_up: bool,
+    /// Why it is down.
+    pub why: Option<String>,
+    pub people: usize,
+    /// People for whom the pool accepts nothing, and the reason for the last one.
+    pub refused: usize,
+    pub last_refusal: Option<String>,
+}
+
+/// Clones share one state.
+#[derive(Clone, Debug, Default)]
+pub struct PresenceState(Arc<Mutex<(State, Notices)>>);
+
+impl PresenceState {
+    pub(crate) fn get(&self) -> State {
+        self.0.lock().0.clone()
+    }
+
+    pub(crate) fn notices(&self) -> Notices {
+        self.0.lock().1.clone()
+    }
+
+    pub(super) fn set(&self, state: State, notices: Notices) {
+        *self.0.lock() = (state, notices);
+    }
 }

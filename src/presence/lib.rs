@@ -15,26 +15,22 @@
 #![cfg_attr(not(test), deny(clippy::unwrap_used, clippy::disallowed_methods))]
 
 mod calls;
-mod domains;
 pub mod feature;
 mod home_pools;
 mod lync_presences;
 pub mod machine;
-pub mod metrics;
-mod notices;
 mod person;
 pub mod pool;
 mod pool_entry;
 mod rules_file;
-mod state;
 #[cfg(test)]
 mod tests;
 mod worker;
 mod working_node;
 
-pub use domains::domains_without_pool;
+pub use feature::{PoolState, PresenceState, State};
+pub use home_pools::domains_without_pool;
 pub use lync_presences::LyncPresences;
 pub use rules_file::{RulesFile, check};
-pub use state::{PoolState, PresenceState, State};
 pub(crate) use worker::run_until;
 pub use worker::{ConnectPool, Setup, ToCentre};

@@ -8,7 +8,7 @@ use tokio::sync::mpsc::error::TrySendError;
 
 use super::machine::{EndpointStates, LyncPresence};
 use super::pool::PoolRequest;
-use super::state::PoolState;
+use crate::feature::PoolState;
 
 /// How a person is known at the pool.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

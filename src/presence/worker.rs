@@ -30,12 +30,11 @@ use super::home_pools::HomePools;
 use super::machine::EndpointStates;
 use super::machine::rules::Rules;
 use super::machine::sync::{Context, Effect, Input, Sync};
-use super::notices::Notices;
 use super::person::{Member, PREFIX, PersonRecord, Step, address_of, remove, store};
 use super::pool::{PoolEvent, PoolMemory, PoolRequest};
 use super::pool_entry::{PoolEntry, PoolRole};
-use super::state::{PresenceState, State};
 use super::working_node::{release, until_chosen};
+use crate::feature::{Notices, PresenceState, State};
 
 /// Requests and reports that wait for a pool's connection.
 const POOL_QUEUE_MAX: usize = 1_024;

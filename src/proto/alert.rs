@@ -8,7 +8,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::text::plural::counted;
+use crate::text::counted;
 
 /// Warn this long before a certificate expires. An authority may need some days to renew it.
 pub const EXPIRES_SOON_S: i64 = 14 * 86_400;

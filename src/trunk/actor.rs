@@ -21,10 +21,10 @@ use tracing::{debug, error, info};
 use super::Trunk;
 use super::connections::RequestingCall;
 use super::desk_calls::DeskCalls;
-use super::in_flight::{InFlight, Loss};
 use super::load::Counted;
 use super::machine::{self as trunk, Call, Effect, Input, Note, begins_call};
 use super::sending::Undeliverable;
+use crate::sending::{InFlight, Loss};
 
 /// Shortest delay of the timer, so that a deadline that stays in the past cannot keep the thread busy.
 const TIMER_MIN: Duration = Duration::from_millis(20);

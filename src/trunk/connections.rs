@@ -14,8 +14,8 @@ use lyncpin_proto::sip::Message;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
-use super::in_flight::WrittenTo;
 use super::sending::Undeliverable;
+use crate::sending::WrittenTo;
 
 /// Messages that wait while one connection is being opened.
 const WAITING_MAX: usize = 1_024;

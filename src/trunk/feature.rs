@@ -3,10 +3,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_admin::feature::listen::listen;
-use lyncpin_admin::feature::start_error::StartError;
-use lyncpin_admin::feature::tls::Engines;
-use lyncpin_admin::feature::{Context, Feature};
+use lyncpin_admin::feature::tls::{Engines, listen};
+use lyncpin_admin::feature::{Context, Feature, StartError};
+use lyncpin_admin::metrics::Kind::{Counter, Gauge};
+use lyncpin_admin::metrics::list::counted;
+use lyncpin_admin::metrics::{Metric, Sample, Scrape};
 use lyncpin_admin::{ServiceView, TrunkPeerView, TrunkView};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::runtime::spawn_task;
@@ -18,7 +19,7 @@ use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::record_keys::RecordKeys;
+use crate::records::RecordKeys;
 use crate::{Inheritance, Moved, Options, PeerState, connect, is_in_set_up};
 
 /// The calls of a node move within this time, or stay.
@@ -241,4 +242,47 @@ fn settings(config: &Config) -> Config {
 /// Loads the certificates of the trunk, as a start does.
 pub fn check_trunk_certificates(config: &Config) -> Result<(), StartError> {
     if config.trunk.is_on() { Engines::new(&settings(config), None).map(drop) } else { Ok(()) }
+}
+
+// Metrics of the trunk between Lync and the phone systems.
+
+pub const LIST: &[Metric] = &[
+    Metric {
+        name: "lyncpin_trunk_calls",
+        kind: Gauge,
+        help: "Calls between Lync and the phone systems that this node handles.",
+        samples: |scrape| trunk_samples(scrape, |trunk| vec![Sample::new(trunk.calls as u64)]),
+    },
+    Metric {
+        name: "lyncpin_trunk_peer_up",
+        kind: Gauge,
+        help: "1 if this node sends calls to the `peer`, a Mediation Server or phone system.",
+        samples: |scrape| {
+            let up = |peer: &TrunkPeerView| Sample::labelled("peer", &peer.name, peer.is_up.into());
+            trunk_samples(scrape, |trunk| trunk.peers.iter().map(up).collect())
+        },
+    },
+    Metric {
+        name: "lyncpin_trunk_peer_calls",
+        kind: Gauge,
+        help: "Calls with the `peer`.",
+        samples: |scrape| {
+            let calls = |peer: &TrunkPeerView| Sample::labelled("peer", &peer.name, peer.calls as u64);
+            trunk_samples(scrape, |trunk| trunk.peers.iter().map(calls).collect())
+        },
+    },
+    Metric {
+        name: "lyncpin_trunk_events_total",
+        kind: Counter,
+        help: "Events of the trunk's calls, by `event`, such as begun, refused and taken_over.",
+        samples: |scrape| {
+            trunk_samples(scrape, |_| counted(scrape, "trunk", "event", &["begun", "refused", "taken_over"]))
+        },
+    },
+];
+
+/// Samples of a node with a trunk.
+fn trunk_samples(scrape: &Scrape, samples: impl Fn(&TrunkView) -> Vec<Sample>) -> Vec<Sample> {
+    let trunk = scrape.node.service.as_ref().and_then(|service| service.trunk.as_ref());
+    trunk.map(samples).unwrap_or_default()
 }

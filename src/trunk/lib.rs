@@ -20,15 +20,10 @@ mod connections;
 mod desk_calls;
 mod earlier_calls;
 pub mod feature;
-mod in_flight;
 mod load;
 pub mod machine;
-pub mod metrics;
 mod mode_change;
 mod other_node;
-mod passwords;
-mod probes;
-mod record_keys;
 pub mod records;
 mod routing;
 mod sending;
@@ -65,10 +60,10 @@ use self::machine::{AnsweredInLync, Settings};
 pub(crate) use self::mode_change::Inheritance;
 use self::mode_change::ModeChange;
 use self::other_node::Redirected;
-use self::probes::Probes;
-use self::record_keys::RecordKeys;
+use self::records::RecordKeys;
 pub use self::state::{PeerState, State};
 pub use self::switchover::{Moved, is_in_set_up};
+use self::upkeep::Probes;
 
 /// Prefix of the keys of calls' records.
 pub(crate) const PREFIX: &str = lyncpin_proto::id::CALL_PREFIX;

@@ -7,12 +7,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use lyncpin_node::actor::failover::successor;
+use lyncpin_node::actor::failover::switchover;
 use lyncpin_node::actor::node::call_service::CallService;
 use lyncpin_node::actor::node::flows::FlowHandle;
 use lyncpin_node::actor::peer_request::{Offer, PeerReply, PeerRequest, TrunkRequest};
-use lyncpin_node::actor::router::relay;
-use lyncpin_node::actor::{record, router, tasks};
+use lyncpin_node::actor::router::{self, relay};
+use lyncpin_node::actor::{record, tasks};
 use lyncpin_proto::machine::input::FlowId;
 use lyncpin_proto::sip::Message;
 
@@ -36,7 +36,7 @@ impl Trunk {
         let is_taken = match request {
             TrunkRequest::Take { call, version } => {
                 let Some(session) = call_id(&call) else { return PeerReply::NotMine };
-                return successor::take_as_successor(&self.node, &[Offer { session, version }]).await;
+                return switchover::take_as_successor(&self.node, &[Offer { session, version }]).await;
             }
             TrunkRequest::Sent { flow } => Message::parse(&text).is_ok_and(|sent| {
                 self.mode_change.answered(&sent);

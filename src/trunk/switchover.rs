@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use lyncpin_node::actor::failover::{successor, switchover};
+use lyncpin_node::actor::failover::switchover;
 use lyncpin_node::actor::peer_request::Offer;
 use lyncpin_node::actor::record;
 use lyncpin_node::store::{Loaded, Records};
@@ -81,7 +81,7 @@ impl Trunk {
             }
         }
         for group in offers.chunks(32) {
-            successor::take_as_successor(&self.node, group).await;
+            switchover::take_as_successor(&self.node, group).await;
         }
     }
 }

@@ -4,7 +4,7 @@ use lyncpin_admin::feature::alerts::file_alert;
 use lyncpin_admin::{RefusalView, SeenNode, ServiceView, UsersFileView, UsersView};
 use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::machine::refusal::Refusal;
-use lyncpin_proto::text::plural::counted;
+use lyncpin_proto::text::counted;
 
 use super::files::UsersFileWatch;
 use crate::UserList;

@@ -6,11 +6,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use lyncpin_node::store::contents::Contents;
+use lyncpin_node::store::changes::Contents;
 use lyncpin_node::store::{Record, Unreadable, part_of};
 use lyncpin_proto::machine::directory::Appearance;
-use lyncpin_proto::machine::user_list::merge::{CONFLICTS_MAX, Conflict, SourceEntry, merge};
-use lyncpin_proto::machine::user_list::{ListedUser, Source};
+use lyncpin_proto::machine::user_list::{CONFLICTS_MAX, Conflict, ListedUser, Source, SourceEntry, merge};
 
 use super::file_source::{LocalFile, source_users, source_users_of};
 use super::files::{UserIndex, digest};

@@ -6,27 +6,31 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use lyncpin_admin::feature::{Alerts, Context, Feature};
+use lyncpin_admin::metrics::Kind::Gauge;
+use lyncpin_admin::metrics::list::service_sample;
+use lyncpin_admin::metrics::{Metric, Sample};
+use lyncpin_admin::view::ClusterView;
 use lyncpin_admin::{ApiError, Figures, ServiceView};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::runtime::{spawn_blocking, spawn_task};
 use lyncpin_node::store::Records;
 use lyncpin_node::supervision::spec::ChildSpec;
-use lyncpin_proto::alert::Alert;
+use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::config::{Config, Diagnostic};
 use lyncpin_proto::lync_presence::LyncPresence;
 use lyncpin_proto::machine::dial_plan::DialPlan;
 use lyncpin_proto::machine::rules::SessionConfig;
-use lyncpin_proto::text::plural::counted;
+use lyncpin_proto::text::counted;
 use tokio::time::{sleep, timeout};
 use tracing::{error, info, warn};
 
 use super::active_directory::poll;
 use super::alerts::{users_file_alert, users_view};
-use super::contacts_poll::Contacts;
 use super::files::{Reload, UsersFileWatch};
 use super::identity::RegistryAccess;
 use super::phone_states::PhoneStates;
 use super::requests::source_alerts;
+use crate::contacts_file::Contacts;
 use crate::{FileRead, UserList};
 
 /// The longest time that an answer waits for the merged list. Only a large import takes longer.
@@ -232,3 +236,40 @@ impl ReloadError {
         Self::Rejected { file, faults: Vec::from_iter(faults.iter().map(ToString::to_string)).join("\n") }
     }
 }
+
+// The metrics of the user list.
+
+pub const LIST: &[Metric] = &[
+    Metric {
+        name: "lyncpin_users",
+        kind: Gauge,
+        help: "Users that may sign in here.",
+        samples: |scrape| {
+            service_sample(scrape, |service| service.users.as_ref().map_or(0, |users| users.count as u64))
+        },
+    },
+    Metric {
+        name: "lyncpin_listed_users",
+        kind: Gauge,
+        help: "Entries of the list of users, by `source`.",
+        samples: |scrape| {
+            let listed = scrape.figures.listed_users.iter();
+            listed.map(|(source, count)| Sample::labelled("source", source, *count)).collect()
+        },
+    },
+    Metric {
+        name: "lyncpin_listed_users_unused",
+        kind: Gauge,
+        help: "Entries that are faulty, or overruled by another source.",
+        samples: |scrape| scrape.figures.unused_entries.map(Sample::new).into_iter().collect(),
+    },
+    Metric {
+        name: "lyncpin_users_differ",
+        kind: Gauge,
+        help: "1 if the two nodes have different users files, or different users.",
+        samples: |scrape| {
+            let differ = |cluster: &ClusterView| cluster.alerts.iter().any(|alert| alert.is(AlertKind::UsersDiffer));
+            scrape.cluster.iter().map(|cluster| Sample::new(differ(cluster).into())).collect()
+        },
+    },
+];

@@ -5,7 +5,7 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 
 use lyncpin_node::store::Record;
-use lyncpin_proto::machine::user_list::merge::SourceEntry;
+use lyncpin_proto::machine::user_list::SourceEntry;
 
 /// Takes 16 bytes an entry.
 #[derive(Default)]

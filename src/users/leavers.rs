@@ -10,7 +10,7 @@ use lyncpin_node::store::RecordBody;
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_proto::config::Diagnostic;
 use lyncpin_proto::machine::directory::USERS_MAX;
-use lyncpin_proto::text::plural::counted;
+use lyncpin_proto::text::counted;
 use serde::{Deserialize, Serialize};
 
 use crate::identity::Description;

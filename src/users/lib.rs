@@ -25,31 +25,24 @@
 
 #![cfg_attr(not(test), deny(clippy::unwrap_used, clippy::disallowed_methods))]
 
-mod accounts;
 pub mod active_directory;
 pub mod alerts;
 mod builder;
-mod contacts;
 mod contacts_file;
-mod contacts_poll;
 mod entered;
 pub mod entered_contacts;
 pub mod feature;
 mod file_source;
 pub mod files;
-mod former_names;
 pub mod identity;
 mod index;
 mod leavers;
 mod list;
 pub mod machine;
-pub mod metrics;
 mod phone_book;
 pub mod phone_book_view;
-mod phone_names;
 pub mod phone_states;
 mod records;
-mod refused;
 mod requests;
 mod restore;
 pub mod routes;
@@ -68,5 +61,4 @@ pub use leavers::Leavers;
 pub use list::{InUse, UserList, write_records};
 pub use phone_book_view::entry_view;
 pub use records::{Head, SourceTrouble};
-pub use refused::{Difference, FaultyUser, UserRefused};
-pub use requests::{api_error, shared_phone};
+pub use requests::{Difference, FaultyUser, UserRefused, api_error, shared_phone};

@@ -10,12 +10,13 @@ use lyncpin_node::clock::Clock;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_node::store::kinds::MANUAL_CONTACTS;
 use lyncpin_node::store::site::Edit;
-use lyncpin_node::store::{Notice, RecordBody, Records, Watched, job};
+use lyncpin_node::store::{Notice, RecordBody, Records, Unreadable, Watched, job, part_of};
 use lyncpin_proto::config::Config;
 use lyncpin_proto::machine::dial_plan::DialPlan;
 use lyncpin_proto::machine::directory::{AppearanceRef, user_hash};
-use lyncpin_proto::machine::user_list::Source;
-use lyncpin_proto::machine::user_list::merge::Conflict;
+use lyncpin_proto::machine::person_id::Address;
+use lyncpin_proto::machine::phone_book::PhoneBook;
+use lyncpin_proto::machine::user_list::{Conflict, Source};
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
@@ -25,9 +26,9 @@ use super::file_source::{FileRead, LocalFile};
 use super::files::{FileUsers, UserIndex, digest};
 use super::index::Index;
 use super::phone_book::BookSlot;
-use super::phone_names::PhoneNames;
-use super::records::{PREFIX, head_key};
+use super::records::{Bucket, Outline, OutlineOfBucket, PREFIX, bucket_key, head_key, prefix};
 use super::sources::Compared;
+use crate::phone_book::PhoneNames;
 
 /// Changes that arrive within this time are merged together.
 const BURST: Duration = Duration::from_millis(100);
@@ -292,5 +293,77 @@ fn is_of_users(noticed: &Watched) -> bool {
         // A lost node may have left its users file half written.
         Watched::Notice(Notice::Replaced | Notice::Fenced { .. }) | Watched::Missed(_) => true,
         Watched::Notice(_) => false,
+    }
+}
+
+// Which account of Active Directory an address belongs to.
+
+impl UserList {
+    /// False: the list has this account at another address, or another account at this one. Reads one record.
+    ///
+    /// `account`: an objectGUID. An account that is not listed may have a manual user or one of the users file.
+    pub fn may_be_address_of(&self, user: &str, account: &str) -> bool {
+        let Ok(listed) = self.accounts_in(&bucket_key(Source::ActiveDirectory, account)) else { return false };
+        match listed.into_iter().find(|listed| listed.id == account) {
+            Some(listed) => user_hash(&listed.appearance.sip) == user_hash(user),
+            None => {
+                let in_use = self.in_use();
+                let mut entries = in_use.user_index.appearances_of(user);
+                entries.all(|entry| in_use.source_of(&entry) != Source::ActiveDirectory)
+            }
+        }
+    }
+
+    /// The objectGUID of the account that is listed with this address, also if another source overrules its entry.
+    /// Waits while the list is merged: call it on a thread that serves no session.
+    pub fn account_of(&self, user: &str) -> Option<String> {
+        let user = user_hash(user)?;
+        let keys = self.index.lock().records_under(&prefix(Source::ActiveDirectory), user);
+        let records = keys.iter().filter_map(|key| self.accounts_in(key).ok());
+        records.flatten().find(|listed| user_hash(&listed.appearance.sip) == Some(user)).map(|listed| listed.id)
+    }
+
+    pub fn has_account(&self, account: &str) -> bool {
+        let listed = self.accounts_in(&bucket_key(Source::ActiveDirectory, account)).unwrap_or_default();
+        listed.iter().any(|listed| listed.id == account)
+    }
+
+    fn accounts_in(&self, key: &str) -> Result<Vec<Outline>, Unreadable> {
+        let Some(record) = self.records().store().read(key) else { return Ok(Vec::new()) };
+        Ok(part_of::<Bucket, OutlineOfBucket>(&record)?.users.into_iter().map(|one| one.user).collect())
+    }
+}
+
+// The names that addresses have recently lost. A call or a session may end after its person was replaced or removed.
+
+/// A name is dropped with the first change of the phone book after this time.
+const AGE_MS_MAX: u64 = 24 * 3_600_000;
+
+/// Each name with the time at which it ended, oldest first.
+#[derive(Clone, Default)]
+pub(super) struct FormerNames(BTreeMap<Address, Vec<(u64, String)>>);
+
+impl FormerNames {
+    /// Adds the names that end because one phone book replaces another.
+    pub fn after(&self, before: &PhoneBook, now: &PhoneBook, now_ms: u64) -> Self {
+        let mut all = self.0.clone();
+        all.retain(|_, names| {
+            names.retain(|(until_ms, _)| now_ms.saturating_sub(*until_ms) < AGE_MS_MAX);
+            !names.is_empty()
+        });
+        for user in before.users_from("") {
+            if let Some(name) = before.name_of(&user.sip)
+                && now.name_of(&user.sip) != Some(name)
+            {
+                all.entry(Address::of(&user.sip)).or_default().push((now_ms, name.to_owned()));
+            }
+        }
+        Self(all)
+    }
+
+    /// `None`: the name has not changed since then.
+    pub fn name_at(&self, user: &str, at_ms: u64) -> Option<&str> {
+        let (_, name) = self.0.get(&Address::of(user))?.iter().find(|(until_ms, _)| at_ms < *until_ms)?;
+        Some(name)
     }
 }

@@ -56,7 +56,7 @@ pub struct Bucket {
 #[derive(Clone, Debug, PartialEq, Hash, Serialize, Deserialize)]
 pub struct SourceUser {
     pub user: ListedUser,
-    /// See [`lyncpin_proto::machine::user_list::merge::SourceEntry`].
+    /// See [`lyncpin_proto::machine::user_list::SourceEntry`].
     #[serde(default, skip_serializing_if = "is_zero")]
     pub rank: u32,
     #[serde(default, skip_serializing_if = "Option::is_none")]

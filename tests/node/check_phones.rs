@@ -138,7 +138,7 @@ fn every_failure_has_its_cause_and_its_remedy() {
     let refused = failed("");
     assert!(refused.contains("log in: login refused") && refused.contains("check user and password"), "{refused}");
     assert!(!refused.contains("wrong"), "no password is shown: {refused}");
-    site.configure(lyncpin_lab::ports::free_address().unwrap(), "secret");
+    site.configure(lyncpin_lab::process::free_address().unwrap(), "secret");
     let away = failed("");
     assert!(away.contains("cannot connect") && away.contains("check the address and the port"), "{away}");
 }

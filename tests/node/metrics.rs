@@ -26,7 +26,7 @@ const WITHIN: Duration = Duration::from_secs(20);
 fn everything(folder: &Path) -> &'static str {
     write_certificates(folder, &["--fqdn", "rccgw.contoso.com", "--voters", "1"]);
     let file = |name: &str| format!("\"{}\"", folder.join(name).display());
-    let (voter, pool) = (lyncpin_lab::ports::free_address().unwrap(), lyncpin_lab::ports::free_address().unwrap());
+    let (voter, pool) = (lyncpin_lab::process::free_address().unwrap(), lyncpin_lab::process::free_address().unwrap());
     let text = format!(
         "[sip.tls]\ncert = {sip}\nkey = {sip_key}\n[node]\ndata_dir = {data}\nstop_linger_s = 0\n\
          [cluster]\npace = \"wan\"\n[[cluster.voter]]\nid = 1\naddress = \"{voter}\"\n\

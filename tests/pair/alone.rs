@@ -2,7 +2,7 @@
 
 use futures_util::future::join_all;
 use lyncpin_lab::pbx::Request;
-use lyncpin_lab::ports::free_address;
+use lyncpin_lab::process::free_address;
 use lyncpin_lab::trunk::Phase;
 use lyncpin_lab::workload;
 use lyncpin_node::client::{FrontEnd, FrontEndOptions, RccUser, Unanswered};

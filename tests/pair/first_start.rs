@@ -5,8 +5,7 @@ use std::fs;
 use std::net::TcpStream;
 
 use lyncpin_lab::pair::{Addresses, Settings, config_of, configure, csta_links, log_of};
-use lyncpin_lab::ports::free_address;
-use lyncpin_lab::process::{Launch, Process};
+use lyncpin_lab::process::{Launch, Process, free_address};
 
 use crate::support::wait::until;
 

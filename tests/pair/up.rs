@@ -7,7 +7,7 @@ use std::process::{Child, Command, ExitStatus, Stdio};
 use lyncpin_lab::lines::ControlClient;
 use lyncpin_lab::load_generator::{self, LoadGeneratorOptions};
 use lyncpin_lab::pbx::{self, PbxLab, PbxOptions};
-use lyncpin_lab::ports::free_address;
+use lyncpin_lab::process::free_address;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 use tokio::sync::SemaphorePermit;

@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 
 use lyncpin_lab::accounts::line_of;
 use lyncpin_lab::pbx::{Reply, Request};
-use lyncpin_lab::ports::free_address;
+use lyncpin_lab::process::free_address;
 use lyncpin_lab::trunk::{Answering, Phase, Sides};
 use serde_json::{Value, json};
 

@@ -6,7 +6,7 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use lyncpin_lab::pbx::Request;
-use lyncpin_lab::ports::free_address;
+use lyncpin_lab::process::free_address;
 use lyncpin_lab::webhook_receiver::{Behaviour, Receiver, SECRET};
 use serde_json::{Value, json};
 use tempfile::{TempDir, tempdir};

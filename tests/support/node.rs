@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
 
 use lyncpin_admin::LinkView;
-use lyncpin_lab::ports::free_address;
+use lyncpin_lab::process::free_address;
 use lyncpin_node::client::FrontEnd;
 use serde_json::Value;
 use tempfile::TempDir;

@@ -7,7 +7,7 @@ use std::path::Path;
 use lyncpin_lab::pbx::{
     CallSeen, DeviceRange, Entry, LinkOptions, OutsideDoes, OutsideRule, PbxLab, PbxOptions, Reply, Request,
 };
-use lyncpin_lab::ports::free_address;
+use lyncpin_lab::process::free_address;
 
 /// Extension of the first phone.
 pub const FIRST: usize = 10_001;

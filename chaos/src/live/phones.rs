@@ -10,7 +10,7 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use clap::Args;
 use lyncpin_lab::accounts::{account, phone_of, users_csv};
 use lyncpin_lab::pbx::{DeviceRange, PbxLab, PbxOptions};
-use lyncpin_lab::ports::free_address;
+use lyncpin_lab::process::free_address;
 use lyncpin_lab::workload::{CallFailure, Caller};
 use lyncpin_node::client::{CallView, FrontEnd, FrontEndOptions, Phase, RccUser};
 use serde::Serialize;

@@ -1,16 +1,15 @@
 //! A contact centre and a Lync pool with the same people. One node keeps each person's status and presence the same.
 
-use std::fs;
-use std::io;
 use std::net::SocketAddr;
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
+use std::{fs, io};
 
 use lyncpin_lab::accounts::line_of;
 use lyncpin_lab::pbx::{DeviceRange, LinkOptions, PbxLab, PbxOptions, Reply, Request, StatusSeen};
 use lyncpin_lab::pool::{PoolLab, PoolOptions};
-use lyncpin_lab::ports::free_address;
+use lyncpin_lab::process::free_address;
 use lyncpin_presence::machine::LyncPresence;
 use tokio::sync::RwLock;
 use tokio::time::{sleep, timeout};

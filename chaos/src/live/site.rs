@@ -10,7 +10,7 @@ use lyncpin_lab::balancer::Balancer;
 use lyncpin_lab::pair;
 use lyncpin_lab::pbx::{DeviceRange, LinkOptions, PbxLab, PbxOptions, Reply, Request};
 use lyncpin_lab::pbx_control::PbxControl;
-use lyncpin_lab::ports::free_address;
+use lyncpin_lab::process::free_address;
 use lyncpin_lab::views::{PhoneCalls, by_phone};
 
 use super::asterisk_trunk::{self, AsteriskTrunk};

@@ -11,13 +11,11 @@ use futures_util::future::BoxFuture;
 use lyncpin_cluster::node::LocalNode;
 use lyncpin_node::actor::failover::handover;
 use lyncpin_node::actor::failover::takeover::{self, Stopped};
-use lyncpin_node::actor::flow::connection;
 use lyncpin_node::actor::node::links::Links;
 use lyncpin_node::actor::node::{Connect, Node};
 use lyncpin_node::actor::peers::PeerReceiver;
-use lyncpin_node::actor::session;
-use lyncpin_node::store::peers::{PeerHandler, Peers};
-use lyncpin_node::store::{Incarnation, Records, Watch};
+use lyncpin_node::actor::{flow, session};
+use lyncpin_node::store::{Incarnation, PeerHandler, Peers, Records, Watch};
 use lyncpin_node::supervision::child::StopSignal;
 use lyncpin_node::supervision::dynamic::Executor;
 use lyncpin_proto::config::Cti;
@@ -28,15 +26,14 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::task::{LocalSet, spawn_local};
 use tokio::time::Instant;
 
-use super::alone;
 use super::clocks::Clocks;
 use super::host::{Running, voter};
-use super::link;
 use super::net::{Answer, Net, PeerRequest, machine_of};
 use super::pbx::{Origin, Pbx, Route};
 use super::plan::{DATA, Plan};
 use super::trunk::Trunks;
 use super::users::Hub;
+use super::{alone, link};
 
 /// The data nodes of one run.
 pub struct Gateways {
@@ -111,7 +108,7 @@ impl Gateways {
         if let Some(trunks) = &self.trunks {
             trunks.start(machine, &node, stop.clone());
         }
-        spawn_local(session::supervisor::install(&node, vec![Executor::Local]).run(stop));
+        spawn_local(session::start::install(&node, vec![Executor::Local]).run(stop));
         self.nodes.borrow_mut().insert(machine, node.clone());
         if mode == Mode::Alone {
             return std::future::pending().await;
@@ -123,7 +120,7 @@ impl Gateways {
     /// Runs a connection from the balancer until it closes.
     pub async fn accept(&self, machine: u64, stream: DuplexStream) {
         if let Some(node) = self.node(machine) {
-            self.in_mode(machine, connection::accept(node, stream.into(), ([10, 0, 0, 9], 5060).into(), false)).await;
+            self.in_mode(machine, flow::accept(node, stream.into(), ([10, 0, 0, 9], 5060).into(), false)).await;
         }
     }
 

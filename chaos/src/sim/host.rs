@@ -14,11 +14,10 @@ use futures_util::future::LocalBoxFuture;
 use lyncpin_cluster::log::{self, Log};
 use lyncpin_cluster::mutant::{Mutant, mutant};
 use lyncpin_cluster::node::{FEATURE_LEVEL, LocalNode, failure_detector, watchdog};
-use lyncpin_cluster::raft::{LogId, Role, Voter};
+use lyncpin_cluster::raft::{LogId, Role, Timers, Voter};
 use lyncpin_cluster::replica::{Parts, Replica};
 use lyncpin_cluster::standings::ExclusionReason;
 use lyncpin_cluster::store::FencedStore;
-use lyncpin_cluster::timers::Timers;
 use lyncpin_cluster::wire::StopNotice;
 use lyncpin_cluster::{Command, CommitError, Incarnation};
 use lyncpin_node::actor::failover::takeover::Stopped;
@@ -30,14 +29,11 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::task::LocalSet;
 use tokio::time::sleep;
 
-use super::alone;
 use super::disk::{Handle, Pairs, SimDisk};
 use super::gateway::Gateways;
 use super::net::Net;
-use super::node_log;
-use super::random;
 use super::run_log::{RunLog, log_line};
-use super::serve;
+use super::{alone, node_log, random, serve};
 
 const STOP_NOTICES_MAX: usize = 64;
 /// Pause before a process that has ended is restarted.

@@ -5,8 +5,8 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
+use lyncpin_cluster::raft::Timers;
 use lyncpin_cluster::runtime;
-use lyncpin_cluster::timers::Timers;
 use lyncpin_node::client::Spread;
 use lyncpin_proto::csta::Features;
 use lyncpin_proto::machine::directory::{Appearance, UserIndex};
@@ -21,16 +21,15 @@ use super::capacity::DIALLING_USERS;
 use super::gateway::Gateways;
 use super::host::{Machine, RESTART_MS, Setting};
 use super::net::Net;
-use super::node_log;
 use super::notes::Notes;
 use super::ops::{self, Client, Writers};
 use super::pbx::Pbx;
 use super::plan::{ALL, DATA, Plan, Profile};
-use super::random;
 use super::run_log::{RunLog, log_line};
 use super::trunk::Trunks;
 use super::users::{self, Hub, Machines, Numbers, Person};
 use super::work_done::Did;
+use super::{node_log, random};
 use crate::check::{self, Breach};
 use crate::history::{EntryKind, History, Phase, Run, StoreOp};
 

@@ -16,8 +16,7 @@ use std::time::Duration;
 use futures_util::future::BoxFuture;
 use lyncpin_cluster::node::{Node, NodeOptions};
 use lyncpin_cluster::peer::{Relay, Security};
-use lyncpin_cluster::raft::{Role, Voter};
-use lyncpin_cluster::timers::Timers;
+use lyncpin_cluster::raft::{Role, Timers, Voter};
 use tempfile::TempDir;
 
 /// The numbers in this variable, with commas between them. `None`: it is not set.

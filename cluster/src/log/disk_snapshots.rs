@@ -14,9 +14,7 @@ use super::disk::{Disk, Write};
 use super::fragments::{CHUNKS, Name, chunks_of, put, read_each, read_one, removals};
 use super::writer::{Done, Job, Queue, gone};
 use crate::raft::{LogId, Membership, SnapshotMeta};
-use crate::snapshot_format::{SnapshotDecoder, SnapshotImage};
-use crate::snapshot_store::SnapshotStore;
-use crate::snapshot_transfer::{ChunkSource, SnapshotTransfer};
+use crate::snapshot::{ChunkSource, SnapshotDecoder, SnapshotImage, SnapshotStore, SnapshotTransfer};
 
 /// Clones share the store.
 #[derive(Clone)]

@@ -22,9 +22,9 @@ use std::path::{Path, PathBuf};
 use parking_lot::{Mutex, MutexGuard};
 
 use super::disk::{Disk, Visitor, Write};
-use super::error::OpenError;
 use super::frame;
 use super::sled::Sync;
+use super::store_folder::OpenError;
 use crate::mutant::{Mutant, mutant};
 
 const PREFIX: &str = "log-";

@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 
-use super::error::OpenError;
+use super::store_folder::OpenError;
 use crate::raft::{LogId, Vote};
 
 const SLOT_BYTES: usize = 64;

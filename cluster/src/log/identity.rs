@@ -9,8 +9,8 @@ use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 
-pub use super::error::OpenError;
 use super::high_water_mark::HighWaterMark;
+pub use super::store_folder::OpenError;
 
 pub(super) const IDENTITY: &str = "identity.json";
 pub(super) const MARK: &str = "mark";

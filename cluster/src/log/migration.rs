@@ -10,10 +10,10 @@
 use std::io;
 
 use super::disk::{Disk, Write};
-use super::error::OpenError;
 use super::files::FileDisk;
 use super::fragments::{IN_FILES, Name, delete, put, read_one};
 use super::sled::SledDisk;
+use super::store_folder::OpenError;
 
 /// The feature level from which on the log is in files. Versions of lower levels cannot read them.
 pub const FILES_SINCE: u32 = 3;

@@ -1,6 +1,6 @@
 //! The durable log: openraft's log storage over a [`Disk`].
 //!
-//! A voter's disk is a [`StoreDisk`](store_disk::StoreDisk): the log is in files, snapshots and identity are in sled.
+//! A voter's disk is a [`StoreDisk`](disk::StoreDisk): the log is in files, snapshots and identity are in sled.
 //! Until [`migration`] has moved it, the log of an old store is in sled, too. Simulations use disks of their own.
 //!
 //! All entries that are not purged are also kept in memory, so readers never wait for the disk.
@@ -13,20 +13,14 @@
 mod codec;
 pub mod disk;
 mod disk_snapshots;
-mod error;
 pub mod files;
 mod fragments;
 mod frame;
 mod high_water_mark;
 pub mod identity;
-mod load;
-pub mod memory;
 pub mod migration;
-mod progress;
-mod reservation;
 mod segments;
 pub mod sled;
-pub mod store_disk;
 pub mod store_folder;
 mod tail;
 mod vote;
@@ -41,18 +35,21 @@ use std::time::Duration;
 use openraft::entry::RaftEntry;
 use openraft::storage::{IOFlushed, LogState, RaftLogReader, RaftLogStorage};
 use parking_lot::{Mutex, MutexGuard};
+use serde::de::DeserializeOwned;
 use tokio::sync::{oneshot, watch};
 
+use self::disk::Disk;
 pub use self::disk_snapshots::DiskSnapshots;
-pub use self::error::OpenError;
+use self::fragments::{ENTRIES, Name, read_each, read_one, removals};
 pub use self::identity::Identity;
-pub(crate) use self::progress::LogProgress;
-pub(crate) use self::reservation::NO_CANDIDATE;
-pub(crate) use self::vote::FoundVote;
+pub use self::store_folder::OpenError;
+use self::tail::Tail;
+pub(crate) use self::vote::{FoundVote, NO_CANDIDATE};
+use self::vote::{StoredVote, StoredVotes};
+pub(crate) use self::writer::LogProgress;
 pub use self::writer::Mode;
-use crate::log::disk::{Disk, Write};
-use crate::log::fragments::{Name, put, removals};
-use crate::log::tail::Tail;
+use crate::log::disk::Write;
+use crate::log::fragments::put;
 use crate::log::writer::{Done, Job, Queue};
 use crate::mutant::{Mutant, mutant};
 use crate::raft::{Entry, LogId, Types, Vote};
@@ -89,7 +86,7 @@ impl Log {
         mark: Option<high_water_mark::HighWaterMark>,
         mode: Mode,
     ) -> Result<Self, OpenError> {
-        let (tail, chunks) = load::load(&*disk)?;
+        let (tail, chunks) = load(&*disk)?;
         if let Some(mark) = mark.as_ref().filter(|_| !mutant(Mutant::DamageIgnored)) {
             mark.check(tail.vote, tail.last())?;
         }
@@ -328,4 +325,57 @@ impl RaftLogStorage<Types> for Log {
         self.0.queue.push(Job { writes, acknowledged: Some(acknowledged), done: Done::Then(removals) });
         Ok(())
     }
+}
+
+// Reads an opened store once. An inconsistent store counts as damaged.
+
+/// The log, and the chunks of the current snapshot.
+fn load(disk: &dyn Disk) -> Result<(Tail, Vec<(Name, u16)>), OpenError> {
+    let stored_vote = one(disk, Name::Vote, "the vote")?;
+    let mut tail = Tail {
+        vote: stored_vote.as_ref().map(StoredVote::upper_bound),
+        stored_votes: StoredVotes::loaded(stored_vote),
+        committed: one(disk, Name::Committed, "the commit index")?,
+        purged: one(disk, Name::Purged, "the purge index")?,
+        ..Tail::default()
+    };
+    let held = disk_snapshots::verify(disk).map_err(|error| damaged("the snapshot", &error))?;
+    if held.last < tail.purged {
+        return Err(OpenError::Damaged("there is no snapshot of what the log no longer holds".to_owned()));
+    }
+    tail.snapshot_membership = held.membership;
+    let mut stale = held.stale;
+    let first = tail.purged.map_or(0, |id| id.index() + 1);
+    let mut next = first;
+    read_each(disk, ENTRIES, |(begins, bytes, fragments)| {
+        let segment = segments::decode(&bytes)?;
+        if begins + segment.len() as u64 <= first {
+            stale.push((Name::Entry(begins), fragments));
+            return Ok(());
+        }
+        tail.segments.found(begins, segment.len() as u64, fragments);
+        // A segment may be purged in part: skip its purged entries.
+        for (index, bytes) in (begins..).zip(segment).filter(|(index, _)| *index >= first) {
+            let entry: Entry = codec::decode(bytes)?;
+            if index != next || entry.index() != index {
+                return Err(io::Error::new(io::ErrorKind::InvalidData, format!("entry {next} is missing")));
+            }
+            next += 1;
+            tail.keep(entry, bytes.len() as u64);
+        }
+        Ok(())
+    })
+    .map_err(|error| damaged("the log", &error))?;
+    // Removes the rest of interrupted purges and saves, before the same keys are written again.
+    removals(&stale).iter().try_for_each(|writes| disk.commit(writes))?;
+    Ok((tail, held.chunks))
+}
+
+fn one<T: DeserializeOwned>(disk: &dyn Disk, name: Name, description: &str) -> Result<Option<T>, OpenError> {
+    let read = read_one(disk, name).and_then(|found| found.map(|bytes| codec::decode(&bytes)).transpose());
+    read.map_err(|error| damaged(description, &error))
+}
+
+fn damaged(description: &str, error: &io::Error) -> OpenError {
+    OpenError::Damaged(format!("{description}: {error}"))
 }

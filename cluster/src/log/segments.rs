@@ -91,8 +91,7 @@ pub fn decode(segment: &[u8]) -> io::Result<Vec<&[u8]>> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::log::disk::Disk;
-    use crate::log::memory::MemoryDisk;
+    use crate::log::disk::{Disk, MemoryDisk};
 
     /// First indexes and counts on the disk.
     fn on(disk: &MemoryDisk) -> Vec<(u64, usize)> {

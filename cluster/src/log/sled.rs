@@ -12,7 +12,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 
 use super::disk::{Disk, Visitor, Write};
-use super::error::OpenError;
+use super::store_folder::OpenError;
 use crate::mutant::{Mutant, mutant};
 
 const CACHE_BYTES: u64 = 64 * 1024 * 1024;

@@ -5,15 +5,14 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use super::disk::Disk;
+use super::disk::{Disk, StoreDisk};
 use super::files::FileDisk;
 use super::fragments::{Name, put, read_one};
 use super::high_water_mark::HighWaterMark;
 use super::identity::{IDENTITY, MARK, STORE};
 use super::migration::{self, FILES_SINCE};
 use super::sled::SledDisk;
-use super::store_disk::StoreDisk;
-use super::{Identity, Log, Mode, OpenError, codec};
+use super::{Identity, Log, Mode, codec};
 use crate::mutant::{Mutant, mutant};
 
 /// Beside a store that is set aside with changes which the cluster lacks: its users, accounts and settings.
@@ -168,4 +167,17 @@ pub(crate) fn set_aside_as(folder: &Path, kind: &str) -> io::Result<PathBuf> {
         }
     }
     Ok(aside)
+}
+
+/// Why a store cannot be opened.
+#[derive(Debug, thiserror::Error)]
+pub enum OpenError {
+    /// The node must not vote with it. [`set_aside`], then rejoin under a new node id.
+    #[error("the record store is damaged: {0}")]
+    Damaged(String),
+    /// One process at a time.
+    #[error("the record store is open in another process")]
+    InUse,
+    #[error("the record store cannot be read or written")]
+    Io(#[from] io::Error),
 }

@@ -9,8 +9,8 @@ use super::codec;
 use super::disk::Write;
 use super::fragments::{Name, put};
 use super::high_water_mark::AcknowledgedState;
-use super::reservation::{StoredVote, StoredVotes};
 use super::segments::Segments;
+use super::vote::{StoredVote, StoredVotes};
 use crate::raft::{Entry, LogId, Membership, Vote};
 
 /// Everything written or queued.

@@ -3,13 +3,9 @@
 mod ending;
 mod exclusion;
 pub mod failure_detector;
-mod grace;
 mod housekeeping;
 mod join;
-mod listener;
-mod local_node;
 mod opening;
-mod status;
 pub mod watchdog;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -20,30 +16,27 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
+use openraft::async_runtime::WatchReceiver;
 use parking_lot::Mutex;
+use serde::{Deserialize, Serialize};
 use tokio::runtime::Handle;
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
+use utoipa::ToSchema;
 
 use self::exclusion::Note;
-use self::listener::{ClusterListener, hello};
-pub use self::local_node::LocalNode;
-use self::opening::{Discovered, Discovery, Opened};
-pub use self::status::Status;
-use crate::log::Log;
+use self::opening::{ClusterListener, Discovered, Discovery, Opened, hello};
 use crate::log::identity::Identity;
-use crate::log::store_folder;
-use crate::machine::Command;
+use crate::log::{Log, store_folder};
+use crate::machine::{Command, Reply};
 use crate::membership;
 use crate::peer::{Acceptor, Links, Relay, Security, Service};
-use crate::raft::{Role, Voter};
+use crate::raft::{Role, Timers, Voter};
 use crate::record::Incarnation;
 use crate::replica::{Parts, Replica};
-use crate::runtime::boxed::spawn_task;
-use crate::runtime::ends_node_by_panic;
+use crate::runtime::{ends_node_by_panic, spawn_task};
 use crate::store::{CommitError, FencedStore};
-use crate::timers::Timers;
 use crate::wire::StopNotice;
 
 /// The highest feature level that this version supports. Its features may be used only when [`Node::allows`] it.
@@ -412,4 +405,146 @@ enum StartMode {
     Bootstrap { boot_nonces: BTreeSet<u64>, feature_level: u32 },
     /// The cluster exists, but this node is not a member.
     Join { discovery: Discovery },
+}
+
+/// This voter, for its own tasks: the replica, and the incarnation it has joined with.
+pub struct LocalNode {
+    replica: Replica,
+    /// The node's name in the configuration.
+    name: String,
+    incarnation: Mutex<Option<Incarnation>>,
+    /// The last incarnation this node fenced, and when it last answered.
+    lost: Mutex<Option<(Incarnation, Instant)>>,
+}
+
+impl LocalNode {
+    pub fn new(replica: Replica, name: String) -> Self {
+        Self { replica, name, incarnation: Mutex::default(), lost: Mutex::default() }
+    }
+
+    pub fn replica(&self) -> &Replica {
+        &self.replica
+    }
+
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// Joins with a new incarnation, which inherits this node's records.
+    pub async fn join(&self) -> Result<Incarnation, CommitError> {
+        match self.replica.propose(Command::Join { node: self.name.as_str().into() }).await? {
+            Reply::Joined { incarnation, .. } => {
+                self.set_incarnation(incarnation);
+                Ok(incarnation)
+            }
+            _ => Err(CommitError::Lost),
+        }
+    }
+
+    /// The incarnation for which the failure detector fences others.
+    pub fn set_incarnation(&self, incarnation: Incarnation) {
+        *self.incarnation.lock() = Some(incarnation);
+    }
+
+    pub fn incarnation(&self) -> Option<Incarnation> {
+        *self.incarnation.lock()
+    }
+
+    /// Whether this incarnation may carry out effects: its lease is valid, and it is not known to be fenced.
+    pub fn may_act(&self) -> bool {
+        let is_live = |local_incarnation| self.replica.records().machine().is_live(local_incarnation);
+        self.replica.may_act() && self.incarnation().is_none_or(is_live)
+    }
+
+    /// This node is about to fence an incarnation that last answered at this time.
+    pub(crate) fn set_lost(&self, incarnation: Incarnation, received: Instant) {
+        *self.lost.lock() = Some((incarnation, received));
+    }
+
+    pub fn lost(&self) -> Option<(Incarnation, Instant)> {
+        *self.lost.lock()
+    }
+
+    pub fn voters(&self) -> BTreeMap<u64, Voter> {
+        membership::nodes_of(&self.replica)
+    }
+
+    /// The id under which the node of this name votes now, not one that it used before.
+    pub fn named(&self, name: &str) -> Option<u64> {
+        membership::named(&self.replica, name)
+    }
+}
+
+/// A line of 2 Mbit/s carries this in a second.
+const MISSING_BYTES_MAX: u64 = 256 * 1024;
+
+/// A voter, as reported by itself.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Status {
+    pub id: u64,
+    pub name: String,
+    #[schema(inline)]
+    pub role: Role,
+    #[schema(required)]
+    pub leader: Option<u64>,
+    pub term: u64,
+    /// Its lease holds: it has contact with a quorum, or with the leader.
+    pub may_act: bool,
+    /// The number of its current start; `None`: a witness has none.
+    #[schema(required)]
+    pub incarnation: Option<u64>,
+    #[schema(required)]
+    pub applied: Option<u64>,
+    #[schema(required)]
+    pub last: Option<u64>,
+    pub records: usize,
+    pub log_bytes: u64,
+    pub disk_bytes: u64,
+    /// By id, including voters that are being added.
+    #[schema(value_type = BTreeMap<String, Voter>)]
+    pub voters: BTreeMap<u64, Voter>,
+    /// Whose vote counts.
+    pub voting: BTreeSet<u64>,
+    pub feature_level: u32,
+}
+
+impl Node {
+    /// Whether a commit could wait for seconds, if it needed the other voter. `own` must be read before `other`.
+    pub fn is_far_behind(&self, other: &Status, own: &Status) -> bool {
+        let missing = self.0.log.bytes_between(other.last.unwrap_or_default(), own.applied.unwrap_or_default());
+        other.last < own.applied && missing.is_none_or(|bytes| bytes > MISSING_BYTES_MAX)
+    }
+
+    pub fn status(&self) -> Status {
+        let replica = self.0.local.replica();
+        let metrics = replica.raft().metrics();
+        let metrics = metrics.borrow_watched().clone();
+        // Separate statements: two read guards on one thread deadlock if a writer waits between them.
+        let records = replica.records().machine().records_count();
+        let feature_level = replica.records().machine().feature_level();
+        Status {
+            id: self.id(),
+            name: self.0.local.name().to_owned(),
+            role: self.0.options.role,
+            leader: metrics.current_leader,
+            term: metrics.current_term,
+            may_act: self.may_act(),
+            incarnation: self.incarnation().map(|incarnation| incarnation.0),
+            applied: metrics.last_applied.map(|id| id.index()),
+            last: metrics.last_log_index,
+            records,
+            log_bytes: self.0.log.log_bytes(),
+            disk_bytes: self.0.log.disk_bytes(),
+            voters: self.voters(),
+            // Until a change is committed, the former voters must still agree.
+            voting: metrics
+                .committed_membership_config
+                .membership()
+                .get_joint_config()
+                .first()
+                .cloned()
+                .unwrap_or_default(),
+            feature_level,
+        }
+    }
 }

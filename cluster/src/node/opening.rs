@@ -11,18 +11,20 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::Duration;
 
+use tokio::net::TcpListener;
+use tokio::sync::watch;
 use tokio::time::sleep;
 
-use super::{FEATURE_LEVEL, StartError, exclusion};
-use crate::log::identity::Identity;
+use super::{FEATURE_LEVEL, NodeOptions, StartError, exclusion};
 use crate::log::store_folder::{self, IN_USE_TURNS};
-use crate::log::{Log, OpenError};
+use crate::log::{Identity, Log, OpenError};
 use crate::membership::node_number;
-use crate::peer::{Link, Links};
+use crate::peer::{Acceptor, Link, Links, Service};
 use crate::raft::Voter;
-use crate::wire::Hello;
+use crate::wire::{Hello, PROTOCOL};
 
 const ROUNDS_MAX: u32 = 200;
 
@@ -181,5 +183,44 @@ impl Discovery {
             sleep(Duration::from_millis(10)).await;
         }
         Discovered::AllBlank { boot_nonces: BTreeSet::new(), understand: 0 }
+    }
+}
+
+/// A node's listener, before the node answers requests.
+pub(super) struct ClusterListener {
+    pub hello: Hello,
+    pub acceptor: Acceptor,
+    pub service_sender: watch::Sender<Option<Arc<Service>>>,
+}
+
+impl ClusterListener {
+    /// `boot_nonce`: a random number if the store is empty, otherwise 0.
+    pub async fn open(options: &NodeOptions, identity: &Identity, boot_nonce: u64) -> Result<Self, StartError> {
+        let hello = hello(options, identity, boot_nonce);
+        let failed = |source| StartError::Listen { address: options.listen, source };
+        let listener = TcpListener::bind(options.listen).await.map_err(failed)?;
+        let (service_sender, service) = watch::channel(None);
+        let acceptor = Acceptor::start(listener, options.security.clone(), hello.clone(), service)?;
+        Ok(Self { hello, acceptor, service_sender })
+    }
+}
+
+/// This node's part of each handshake.
+pub(super) fn hello(options: &NodeOptions, identity: &Identity, boot_nonce: u64) -> Hello {
+    Hello {
+        protocol: PROTOCOL,
+        cluster_id: options.cluster_id.clone(),
+        epoch: identity.epoch,
+        from: identity.node_id,
+        to: 0,
+        version: env!("CARGO_PKG_VERSION").to_owned(),
+        feature_level: store_folder::feature_level(&options.folder),
+        understands: FEATURE_LEVEL,
+        any: false,
+        boot_nonce,
+        has_state: false,
+        answers: false,
+        lease_ms: options.timers.election_max_ms,
+        refusal: None,
     }
 }

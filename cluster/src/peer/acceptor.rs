@@ -12,13 +12,11 @@ use tokio::sync::{Semaphore, mpsc, watch};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout};
 
-use super::channel::{Channel, OUTBOX_MAX};
-use super::link::{UNACKNOWLEDGED_MS, configure};
+use super::link::{Channel, OUTBOX_MAX, UNACKNOWLEDGED_MS, configure};
 use super::security::{Security, Stream, node_name};
 use super::service::{Answering, Service, write_all};
 use crate::mutant::{Mutant, mutant};
-use crate::runtime::again_after_panic;
-use crate::runtime::boxed::spawn_task;
+use crate::runtime::{again_after_panic, spawn_task};
 use crate::wire::{self, Hello, Kind};
 
 /// Connections that have not identified themselves yet.

@@ -8,7 +8,7 @@ use std::sync::{Arc, Weak};
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::watch;
 
-use super::channel::Channel;
+use super::link::Channel;
 use super::service::Service;
 use crate::wire::Frame;
 

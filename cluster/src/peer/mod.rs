@@ -1,7 +1,6 @@
 //! Connections between voters: mutual TLS, with requests in both directions.
 
 mod acceptor;
-mod channel;
 mod dates;
 mod inbound;
 mod link;

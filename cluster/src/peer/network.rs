@@ -23,13 +23,12 @@ use super::security::Security;
 use crate::health::{PROBE_TIMEOUT, Probe};
 use crate::machine::Command;
 use crate::membership::node_number;
-use crate::messages::AppendAnswer;
 use crate::raft::{APPEND_TIMEOUT, Snapshot, Types, Vote, Voter};
 use crate::replica::{PROPOSAL_MS, Peers, Proposed};
-use crate::snapshot_transfer::SnapshotTransfer;
+use crate::snapshot::SnapshotTransfer;
 use crate::standings::{COMPARE_TIMEOUT, VoterState};
 use crate::store::CommitError;
-use crate::wire::{self, Hello, Kind, StopNotice};
+use crate::wire::{self, AppendAnswer, Hello, Kind, StopNotice};
 
 const CHUNK_MS: u64 = 10_000;
 const INSTALL_MS: u64 = 60_000;

@@ -15,8 +15,7 @@ use super::network::Links;
 use crate::membership::{self, Change};
 use crate::raft::{SnapshotMeta, Types, Vote};
 use crate::replica::Replica;
-use crate::snapshot_format::{SnapshotDecoder, SnapshotImage};
-use crate::snapshot_transfer::SnapshotTransfer;
+use crate::snapshot::{SnapshotDecoder, SnapshotImage, SnapshotTransfer};
 use crate::wire::{self, Frame, Kind};
 
 /// Requests of one connection in progress at once. Further ones wait in the stream.

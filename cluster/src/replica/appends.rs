@@ -23,10 +23,10 @@ use tokio::time::{Instant, sleep};
 use super::{NO_LEADER_DELAY_MS, Proposed, Replica};
 use crate::log::LogProgress;
 use crate::machine::Command;
-use crate::messages::AppendAnswer;
 use crate::raft::{APPEND_ENTRIES_MAX, LogId, Types, Vote};
 use crate::runtime;
 use crate::store::CommitError;
+use crate::wire::AppendAnswer;
 
 /// One message cannot carry more. This node gets no newer entry while its disk hangs, so it cannot serve. It answers
 /// only after the sync, and so loses its lease.

@@ -19,7 +19,7 @@ use crate::membership;
 use crate::mutant::{Mutant, mutant};
 use crate::raft::{Types, Vote};
 use crate::runtime::polls;
-use crate::snapshot_transfer::SnapshotTransfer;
+use crate::snapshot::SnapshotTransfer;
 use crate::standings::{Exclusion, ExclusionReason, PeerFault, VoterState};
 
 const COMPARE_INTERVAL: Duration = Duration::from_millis(250);

@@ -3,9 +3,7 @@
 mod appends;
 mod comparison;
 mod group_commit;
-mod peers;
 mod probes;
-mod slow_probes;
 mod votes;
 
 use std::any::Any;
@@ -14,6 +12,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::time::Duration;
 
+use futures_util::future::BoxFuture;
 use openraft::async_runtime::WatchReceiver;
 use openraft::errors::{LinearizableReadError, RaftError};
 use openraft::network::{NetSnapshot, RaftNetworkFactory};
@@ -25,24 +24,21 @@ use tokio::sync::oneshot;
 use tokio::time::Instant;
 
 use self::group_commit::Queue;
-pub use self::peers::{Peers, Proposed};
 use crate::apply::{Applier, Opened, Raft};
-use crate::health::Health;
+use crate::health::{Health, Probe};
 use crate::lease::Lease;
 use crate::lineage::Lineage;
 use crate::log::{Log, LogProgress};
 use crate::machine::{Command, Reply};
 use crate::mutant::{Mutant, mutant};
-use crate::raft::{self, Role, Types};
+use crate::raft::{self, Role, Timers, Types};
 use crate::record::{Limit, Record, Refusal};
 use crate::records::Records;
 use crate::replication::Replication;
 use crate::runtime;
-use crate::snapshot_store::SnapshotStore;
-use crate::snapshot_transfer::SnapshotTransfer;
-use crate::standings::VoterStates;
+use crate::snapshot::{SnapshotStore, SnapshotTransfer};
+use crate::standings::{VoterState, VoterStates};
 use crate::store::{CommitError, FencedStore, Member, Pending, Watch};
-use crate::timers::Timers;
 
 /// Commands of this node in progress at once; beyond that the caller gets `Full`.
 pub(crate) const PROPOSALS_MAX: usize = 8_192;
@@ -424,4 +420,33 @@ impl FencedStore for Replica {
     fn watch(&self) -> Watch {
         self.0.records.watch()
     }
+}
+
+/// Sends commands to the leader.
+pub trait Peers: Send + Sync + 'static {
+    fn propose(&self, leader: u64, command: Command) -> BoxFuture<'static, Proposed>;
+
+    /// The leader's commit index, confirmed by a quorum after this call.
+    fn read_index(&self, leader: u64) -> BoxFuture<'static, Result<Option<u64>, CommitError>>;
+
+    /// Whether the probe has reached this voter.
+    fn probe(&self, voter: u64, probe: Probe) -> BoxFuture<'static, bool>;
+
+    /// Sends this voter's standing, and returns the other's. `None`: no answer.
+    fn compare(&self, voter: u64, voter_state: VoterState) -> BoxFuture<'static, Option<VoterState>>;
+}
+
+/// The outcome of a command at the node that received it.
+#[derive(Clone, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+pub enum Proposed {
+    /// `index`: of the command's entry in the log.
+    Reply {
+        reply: Reply,
+        index: u64,
+    },
+    /// Definite: that node does not lead. `leader`: the leader that it follows.
+    Elsewhere {
+        leader: Option<u64>,
+    },
+    Failed(CommitError),
 }

@@ -25,10 +25,9 @@ use tokio::time::{Instant, sleep_until, timeout};
 
 use super::Replica;
 use crate::log::{FoundVote, Log, NO_CANDIDATE};
-use crate::raft::{LogId, Types, Vote};
+use crate::raft::{LogId, Timers, Types, Vote};
 use crate::runtime;
 use crate::standings::VoterStates;
-use crate::timers::Timers;
 
 /// A starting voter waits this many leases for the others' votes. It must connect to them first.
 const RECOVERY_LEASES: u32 = 3;

@@ -26,9 +26,8 @@ use openraft::raft::{AppendEntriesRequest, AppendError, AppendResult};
 use parking_lot::Mutex;
 use tokio::time::{Instant, sleep};
 
-use super::Gate;
 use super::contact::Contact;
-use super::distance::Distance;
+use super::{Distance, Gate};
 use crate::log::LogProgress;
 use crate::raft::{APPEND_TIMEOUT, Entry, LogId, Role, Types};
 
@@ -225,8 +224,8 @@ mod tests {
     use openraft::entry::RaftEntry;
 
     use super::*;
-    use crate::messages::AppendAnswer::{self, Conflict, PartialSuccess, Success};
     use crate::raft::Vote;
+    use crate::wire::AppendAnswer::{self, Conflict, PartialSuccess, Success};
 
     /// Answers after this many milliseconds.
     #[derive(Clone)]

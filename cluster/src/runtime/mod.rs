@@ -1,6 +1,13 @@
 //! Tasks and randomness: tokio and the operating system. In a simulation (feature `sim`) each thread
 //! has a seed, and each node has a task set that can be stopped and dropped as a whole.
 
+pub mod polls;
+#[cfg(feature = "sim")]
+mod sim;
+#[cfg(feature = "sim")]
+mod watch;
+
+use std::any::Any;
 use std::fmt::Display;
 use std::panic::AssertUnwindSafe;
 use std::time::Duration;
@@ -9,11 +16,12 @@ use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
 #[cfg(not(feature = "sim"))]
 pub use openraft_rt_tokio::TokioRuntime as Turns;
-#[cfg(feature = "sim")]
-pub use sim::{Seeded as Turns, chance, is_simulated, on_check, seed};
 use tokio::runtime::Handle;
 use tokio::sync::watch::Sender;
-use tokio::task::JoinError;
+use tokio::task::{JoinError, JoinHandle};
+
+#[cfg(feature = "sim")]
+pub use sim::{Seeded as Turns, chance, is_simulated, on_check, seed};
 
 /// Spawns on `handle`; in a simulation, on the calling node's task set.
 pub fn spawn_on(handle: &Handle, future: impl Future<Output = ()> + Send + 'static) {
@@ -42,7 +50,7 @@ pub async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'stat
     if is_simulated() {
         return Ok(work());
     }
-    boxed::spawn_blocking(work).await
+    spawn_blocking(work).await
 }
 
 /// 64 random bits. `None`: the kernel provides none.
@@ -88,12 +96,32 @@ pub(crate) async fn ends_node_by_panic(
     }
 }
 
-pub mod boxed;
-pub mod polls;
-#[cfg(feature = "sim")]
-mod sim;
-#[cfg(feature = "sim")]
-mod watch;
+// Starts tasks in a box. tokio compiles about a hundred functions for each type of task, and all boxes of one output
+// have the same type.
+
+type Output = Box<dyn Any + Send>;
+
+/// Starts a task on the current runtime, also in a simulation.
+pub fn spawn_task<T: Send + 'static>(task: impl Future<Output = T> + Send + 'static) -> JoinHandle<T> {
+    tokio::spawn(task.boxed())
+}
+
+/// Starts a task on the current `LocalSet`.
+pub fn spawn_local<T: 'static>(task: impl Future<Output = T> + 'static) -> JoinHandle<T> {
+    tokio::task::spawn_local(task.boxed_local())
+}
+
+/// Starts `work` on another thread at once. It continues if the result is dropped.
+pub fn spawn_blocking<T: Send + 'static>(
+    work: impl FnOnce() -> T + Send + 'static,
+) -> impl Future<Output = Result<T, JoinError>> + Unpin {
+    let running = start_blocking(Box::new(move || Box::new(work())));
+    running.map(|output| Ok(*output?.downcast().expect("the work has returned this type")))
+}
+
+fn start_blocking(work: Box<dyn FnOnce() -> Output + Send>) -> JoinHandle<Output> {
+    tokio::task::spawn_blocking(work)
+}
 
 #[cfg(test)]
 mod tests {

@@ -8,14 +8,11 @@ use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use lyncpin_cluster::log::disk::{Disk, Visitor, Write};
+use lyncpin_cluster::log::disk::{Disk, MemoryDisk, Visitor, Write};
 use lyncpin_cluster::log::identity::Identity;
-use lyncpin_cluster::log::memory::MemoryDisk;
-use lyncpin_cluster::log::store_folder;
-use lyncpin_cluster::log::{Log, Mode, OpenError};
+use lyncpin_cluster::log::{Log, Mode, OpenError, store_folder};
 use lyncpin_cluster::raft::{SnapshotMeta, Vote};
-use lyncpin_cluster::snapshot_format::SnapshotImage;
-use lyncpin_cluster::snapshot_store::SnapshotStore;
+use lyncpin_cluster::snapshot::{SnapshotImage, SnapshotStore};
 use openraft::entry::RaftEntry;
 use openraft::storage::{RaftLogReader, RaftLogStorage, RaftLogStorageExt};
 

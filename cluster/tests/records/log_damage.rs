@@ -4,14 +4,11 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use lyncpin_cluster::log::disk::{Disk, Write};
+use lyncpin_cluster::log::disk::{Disk, MemoryDisk, Write};
 use lyncpin_cluster::log::identity::Identity;
-use lyncpin_cluster::log::memory::MemoryDisk;
-use lyncpin_cluster::log::store_folder;
-use lyncpin_cluster::log::{Log, Mode, OpenError};
+use lyncpin_cluster::log::{Log, Mode, OpenError, store_folder};
 use lyncpin_cluster::raft::{Entry, SnapshotMeta, Vote};
-use lyncpin_cluster::snapshot_format::SnapshotImage;
-use lyncpin_cluster::snapshot_store::SnapshotStore;
+use lyncpin_cluster::snapshot::{SnapshotImage, SnapshotStore};
 use openraft::EntryPayload;
 use openraft::entry::RaftEntry;
 use openraft::storage::{RaftLogReader, RaftLogStorage, RaftLogStorageExt};

@@ -3,8 +3,7 @@
 use std::fs;
 
 use lyncpin_cluster::raft::{Entry, SnapshotMeta};
-use lyncpin_cluster::snapshot_format::SnapshotImage;
-use lyncpin_cluster::snapshot_store::SnapshotStore;
+use lyncpin_cluster::snapshot::{SnapshotImage, SnapshotStore};
 use lyncpin_cluster::{Command, Machine};
 use openraft::EntryPayload;
 use openraft::entry::RaftEntry;

@@ -4,9 +4,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use lyncpin_cluster::log::OpenError;
-use lyncpin_cluster::log::disk::{Disk, Write};
+use lyncpin_cluster::log::disk::{Disk, MemoryDisk, Write};
 use lyncpin_cluster::log::files::FileDisk;
-use lyncpin_cluster::log::memory::MemoryDisk;
 use tempfile::TempDir;
 
 type Pairs = Vec<(Vec<u8>, Vec<u8>)>;

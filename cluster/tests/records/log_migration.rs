@@ -15,8 +15,7 @@ use lyncpin_cluster::log::sled::{SledDisk, Sync};
 use lyncpin_cluster::log::store_folder::keep_feature_level;
 use lyncpin_cluster::log::{Log, Mode, OpenError};
 use lyncpin_cluster::raft::{Entry, LogId, SnapshotMeta, Vote};
-use lyncpin_cluster::snapshot_format::SnapshotImage;
-use lyncpin_cluster::snapshot_store::SnapshotStore;
+use lyncpin_cluster::snapshot::{SnapshotImage, SnapshotStore};
 use openraft::storage::{RaftLogReader, RaftLogStorage, RaftLogStorageExt};
 use tempfile::TempDir;
 

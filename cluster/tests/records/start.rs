@@ -7,9 +7,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use futures_util::future::BoxFuture;
 use lyncpin_cluster::apply::Applier;
 use lyncpin_cluster::raft::SnapshotMeta;
-use lyncpin_cluster::snapshot_format::SnapshotImage;
-use lyncpin_cluster::snapshot_store::SnapshotStore;
-use lyncpin_cluster::snapshot_transfer::{ChunkSource, SnapshotTransfer};
+use lyncpin_cluster::snapshot::{ChunkSource, SnapshotImage, SnapshotStore, SnapshotTransfer};
 use openraft::storage::RaftStateMachine;
 
 use crate::rig::image;

@@ -6,8 +6,8 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use lyncpin_cluster::node::{Node, StartError};
 use lyncpin_cluster::peer::Security;
+use lyncpin_cluster::raft::Timers;
 use lyncpin_cluster::recover::{self, RecoverError};
-use lyncpin_cluster::timers::Timers;
 use lyncpin_cluster::{
     Change, Claims, Command, CommitError, FencedStore, Incarnation, Notice, Refusal, Reply, Watched,
 };

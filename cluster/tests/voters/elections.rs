@@ -2,9 +2,8 @@
 
 use std::time::Duration;
 
-use lyncpin_cluster::messages::AppendAnswer;
-use lyncpin_cluster::raft::{Entry, LogId, Vote};
-use lyncpin_cluster::timers::Timers;
+use lyncpin_cluster::raft::{Entry, LogId, Timers, Vote};
+use lyncpin_cluster::wire::AppendAnswer;
 use openraft::entry::RaftEntry;
 use openraft::raft::{AppendEntriesRequest, VoteRequest};
 use tokio::time::{Instant, sleep, timeout};

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use lyncpin_cluster::FencedStore;
 use lyncpin_cluster::health::Obstacle;
-use lyncpin_cluster::timers::Timers;
+use lyncpin_cluster::raft::Timers;
 use openraft::async_runtime::WatchReceiver;
 use tokio::time::{Instant, sleep};
 

@@ -5,10 +5,8 @@ use std::time::Duration;
 
 use lyncpin_cluster::membership::{fresh_id, node_number};
 use lyncpin_cluster::node::{FEATURE_LEVEL, StartError};
-use lyncpin_cluster::raft::{Role, Voter};
-use lyncpin_cluster::recover;
-use lyncpin_cluster::timers::Timers;
-use lyncpin_cluster::{Command, FencedStore, Reply};
+use lyncpin_cluster::raft::{Role, Timers, Voter};
+use lyncpin_cluster::{Command, FencedStore, Reply, recover};
 use openraft::{ChangeMembers, EntryPayload, Membership};
 use tokio::time::{sleep, timeout};
 

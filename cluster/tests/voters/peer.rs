@@ -10,15 +10,14 @@ use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use lyncpin_cluster::Incarnation;
-use lyncpin_cluster::log::memory::MemoryDisk;
+use lyncpin_cluster::log::disk::MemoryDisk;
 use lyncpin_cluster::log::{Log, Mode};
 use lyncpin_cluster::node::{Node, NodeOptions, StartError};
 use lyncpin_cluster::peer::{
     Acceptor, Inbound, Link, LinkOptions, Links, Relay, RequestError, Security, Service, node_name,
 };
-use lyncpin_cluster::raft::{Role, Voter};
+use lyncpin_cluster::raft::{Role, Timers, Voter};
 use lyncpin_cluster::replica::{Parts, Replica};
-use lyncpin_cluster::timers::Timers;
 use lyncpin_cluster::wire::{self, Hello, Kind, OUTDATED_REMEDY, PROTOCOL, StopNotice};
 use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair};
 use tempfile::TempDir;

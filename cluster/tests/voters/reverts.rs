@@ -5,10 +5,9 @@ use std::fs;
 use std::path::Path;
 
 use lyncpin_cluster::membership::node_number;
-use lyncpin_cluster::raft::Voter;
+use lyncpin_cluster::raft::{Timers, Voter};
 use lyncpin_cluster::replica::{Peers, Proposed};
 use lyncpin_cluster::standings::{ExclusionReason, PeerFault};
-use lyncpin_cluster::timers::Timers;
 use lyncpin_cluster::{Command, FencedStore, SITE, backup};
 use openraft::async_runtime::WatchReceiver;
 use tempfile::TempDir;

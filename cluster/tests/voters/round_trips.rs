@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use lyncpin_cluster::FencedStore;
-use lyncpin_cluster::timers::Timers;
+use lyncpin_cluster::raft::Timers;
 use tokio::time::{Instant, sleep};
 
 use crate::lab::simulated::{Simulated, WITNESS};

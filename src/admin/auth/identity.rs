@@ -10,17 +10,14 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use blake2::{Blake2s256, Digest};
 use futures_util::future::BoxFuture;
 use lyncpin_node::store::try_catch_up;
-use lyncpin_proto::machine::access::{Credential, PersonStatus};
+use lyncpin_proto::machine::access::{Credential, PersonStatus, Role};
 use lyncpin_proto::machine::api_token::TokenScope;
 use tracing::info;
 
 use super::password::PasswordCheck;
-use super::read_tokens::{READ_PREFIX, ReadTokens};
-use super::token::{Authenticator, token_of};
+use super::token::{Authenticator, READ_PREFIX, ReadTokens, token_of};
 use crate::backend::{ApiError, Backend};
-use crate::http::OPERATOR_HEADER;
-use crate::http::response::error_response;
-use crate::view::role::Role;
+use crate::http::{OPERATOR_HEADER, error_response};
 
 /// Begins every token of a sign-in, so that an expired one is not counted as a guess of the configured token.
 const TOKEN_PREFIX: &str = "lyncpin-sign-in-";

@@ -4,5 +4,4 @@ pub mod guesses;
 pub mod identity;
 mod lock_out;
 pub mod password;
-pub mod read_tokens;
-pub(super) mod token;
+pub mod token;

@@ -7,17 +7,25 @@ use std::io;
 use std::net::IpAddr;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::Path;
+use std::sync::Arc;
 use std::time::Instant;
 
 use argon2::{Params, PasswordHash};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use lyncpin_node::store::cluster_node::ClusterNode;
+use lyncpin_node::store::kinds::READ_TOKENS_KEY;
+use lyncpin_node::store::{FencedStore, LocalVoter, part_of};
 use lyncpin_proto::config::{Secret, SecretError, SecretSource, files, write_private};
+use lyncpin_proto::machine::access::Role;
+use lyncpin_proto::machine::api_token::Tokens;
 use parking_lot::Mutex;
 
-use super::identity::random_text;
+use super::identity::{Identity, Proof, random_text};
 use super::lock_out::LockOut;
 use super::password::{PasswordCheck, PasswordChecker};
+use crate::backend::ApiError;
+use crate::feature::Feature;
 
 /// Writes a random token that only the file's owner can read, unless the file exists.
 pub fn create_token_file(file: &Path) -> io::Result<()> {
@@ -159,6 +167,38 @@ pub(super) fn token_of(authorization: &str) -> Option<String> {
 /// Compares in constant time: the duration reveals only the length.
 fn are_same(one: &[u8], other: &[u8]) -> bool {
     one.len() == other.len() && one.iter().zip(other).fold(0, |wrong, (a, b)| wrong | (a ^ b)) == 0
+}
+
+// The stored tokens for monitoring. Each machine checks them in its own copy of the records, so they need no quorum.
+
+/// Begins each of these tokens, so that a revoked one is not counted as a guess of the configured token.
+pub const READ_PREFIX: &str = "lyncpin-read-";
+
+/// The only feature that a witness and a starting node have, too.
+pub struct ReadTokens(pub(super) Arc<dyn FencedStore>);
+
+impl Feature for ReadTokens {}
+
+impl ReadTokens {
+    pub fn new(store: Arc<dyn FencedStore>) -> Self {
+        Self(store)
+    }
+
+    pub fn from_voter(voter: &ClusterNode) -> Self {
+        Self(Arc::new(voter.replica().clone()))
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.0.read(READ_TOKENS_KEY).is_none()
+    }
+
+    /// `None`: the token with this hash is revoked, or never existed.
+    pub(crate) fn identity(&self, id: &str) -> Result<Option<Identity>, ApiError> {
+        let Some(record) = self.0.read(READ_TOKENS_KEY) else { return Ok(None) };
+        let tokens = part_of::<Tokens, Tokens>(&record).map_err(ApiError::failed)?;
+        let proof = Proof::ReadToken(id.to_owned());
+        Ok(tokens.find(id).map(|token| Identity { name: token.name.clone(), role: Role::Viewer, proof }))
+    }
 }
 
 #[cfg(test)]

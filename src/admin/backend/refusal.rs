@@ -5,8 +5,7 @@ use std::io;
 
 use lyncpin_node::transport::TlsError;
 
-use super::ApiError;
-use super::not_ready::NotReady;
+use super::{ApiError, NotReady};
 
 /// The reasons that belong to no feature.
 #[derive(Debug, thiserror::Error)]

@@ -10,7 +10,7 @@ use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::{Notify, mpsc};
 use tokio::time::timeout;
 
-use super::event::Event;
+use super::Event;
 
 /// Events, and their bytes, that are kept for readers that reconnect.
 const RETAINED_MAX: usize = 1_024;

@@ -12,8 +12,8 @@ use lyncpin_node::store::kinds::RecordType;
 use lyncpin_node::store::{Notice, Records, Watch, Watched};
 use tokio::time::{Instant, MissedTickBehavior, interval};
 
-use super::event::{Event, NodeEvent};
 use super::journal::Journal;
+use super::{Event, NodeEvent};
 use crate::backend::Backend;
 use crate::backend_slot::BackendSlot;
 use crate::view::{ClusterView, LinkView, SeenNode, SessionView, TakeoverView};

@@ -1,14 +1,21 @@
-//! The TLS engines of the listeners and of connections to front ends.
+//! The listeners for SIP, the TLS engines, and the certificates in use.
 
+use std::path::PathBuf;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicI64, Ordering};
+use std::time::Duration;
 
+use lyncpin_node::clock::now_ms;
+use lyncpin_node::supervision::spec::ChildSpec;
 use lyncpin_node::transport::{
-    ClientCertificates, ClientPurpose, Copies, KeptEngine, NamePattern, RustlsEngine, TlsEngine, TlsError, TlsFiles,
-    TlsOptions, TlsVersion,
+    CertificateFacts, ClientCertificates, ClientPurpose, Copies, KeptEngine, ListenOptions, Listener, NamePattern,
+    RustlsEngine, TlsClient, TlsEngine, TlsError, TlsFiles, TlsOptions, TlsVersion,
 };
 use lyncpin_proto::config::{self, Config, LastGood};
+use tracing::{error, info};
 
-use super::start_error::StartError;
+use super::StartError;
+use crate::seconds_until;
 
 /// TLS engines. `tls://` listeners request no client certificate, `mtls://` listeners require one.
 #[derive(Default)]
@@ -112,4 +119,81 @@ fn legacy_engine(options: TlsOptions) -> Result<Arc<dyn TlsEngine>, TlsError> {
 #[cfg(not(feature = "legacy-tls"))]
 fn legacy_engine(options: TlsOptions) -> Result<Arc<dyn TlsEngine>, TlsError> {
     rustls_engine(options)
+}
+
+/// The certificates of `[sip.tls]` and `[cluster.tls]`. The admin server and the features report their own.
+pub struct Certificates {
+    /// Reloaded when its files change.
+    sip: Option<Arc<KeptEngine>>,
+    /// Reloaded on request only: its file, and its expiry in seconds since 1970.
+    cluster: Option<(PathBuf, AtomicI64)>,
+}
+
+impl Certificates {
+    /// The configured certificates. One that cannot be read is left out: the part that uses it has reported
+    /// that.
+    pub fn new(config: &Config, sip: Option<Arc<KeptEngine>>) -> Self {
+        let cluster = config.cluster.tls.cert.as_ref().and_then(|path| {
+            let facts = CertificateFacts::of_file(path).ok()?;
+            Some((path.clone(), AtomicI64::new(facts.not_after_unix_s)))
+        });
+        Self { sip, cluster }
+    }
+
+    /// Updates the expiry after the certificate between voters was reloaded.
+    pub fn cluster_reloaded(&self) {
+        if let Some((path, not_after)) = &self.cluster
+            && let Ok(facts) = CertificateFacts::of_file(path)
+        {
+            not_after.store(facts.not_after_unix_s, Ordering::Relaxed);
+        }
+    }
+
+    /// The purpose of each certificate, and the seconds until it expires.
+    pub fn expiries(&self) -> Vec<(&'static str, i64)> {
+        let sip = self.sip.iter().filter_map(|engine| Some(("sip", engine.facts()?.not_after_unix_s)));
+        let cluster = self.cluster.iter().map(|(_, not_after)| ("cluster", not_after.load(Ordering::Relaxed)));
+        let by_wall_clock = |(purpose, at)| (purpose, seconds_until(at));
+        // The voters do not judge it by this machine's clock alone.
+        let cluster = cluster.map(|(purpose, at)| (purpose, at.saturating_sub((now_ms() / 1_000).cast_signed())));
+        sip.map(by_wall_clock).chain(cluster).collect()
+    }
+}
+
+/// Listens for SIP, and reloads the certificates of listeners and links.
+pub async fn listen(
+    config: &Config,
+    address: &config::ListenAddress,
+    tls: Option<Arc<dyn TlsEngine>>,
+) -> Result<Listener, StartError> {
+    let failed = |source| StartError::Listen { address: address.to_string(), source };
+    let target = format!("{}:{}", address.host, address.port);
+    let socket = lyncpin_cluster::dns::lookup_with_port(&target).await.map_err(failed)?.into_iter().next();
+    let socket = socket.ok_or_else(|| failed(std::io::Error::from(std::io::ErrorKind::AddrNotAvailable)))?;
+    let limits = &config.sip.limits;
+    let options = ListenOptions {
+        peers_allowed: config.sip.trusted_peers.clone(),
+        balancers: config.sip.balancers.clone(),
+        handshake_timeout_ms: u64::from(limits.handshake_timeout_s) * 1000,
+        handshakes_pending_max: limits.handshakes_max,
+        connections_per_peer_max: limits.flows_per_peer_max,
+        connections_max: limits.flows_max,
+        ..ListenOptions::new(socket)
+    };
+    Listener::bind(options, tls).await.map_err(failed)
+}
+
+/// A child that loads the certificates of `engine` again whenever their files change.
+pub fn certificates_child(id: &'static str, config: &Config, engine: Arc<dyn TlsClient>) -> ChildSpec {
+    let period = Duration::from_secs(config.sip.tls.reload_s.into());
+    ChildSpec::task(id, engine, move |engine| async move {
+        if period.is_zero() {
+            return std::future::pending().await;
+        }
+        let report = |outcome: Result<(), TlsError>| match outcome {
+            Ok(()) => info!("certificates reloaded; connections from now on use them"),
+            Err(problem) => error!("the new certificates are rejected, the old ones stay in use: {problem}"),
+        };
+        lyncpin_node::transport::watch(engine, period, report).await;
+    })
 }

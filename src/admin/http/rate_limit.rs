@@ -9,7 +9,7 @@ use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::Response;
 use parking_lot::Mutex;
 
-use super::response::error_response;
+use super::error_response;
 
 /// Requests at once: several pages behind one address, each of which reads everything when it is opened.
 const BURST: u32 = 400;

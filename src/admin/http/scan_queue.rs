@@ -8,7 +8,7 @@ use axum::response::{IntoResponse, Response};
 use lyncpin_node::runtime::spawn_blocking;
 use tokio::sync::Semaphore;
 
-use super::response::error_response;
+use super::error_response;
 use crate::backend::Backend;
 
 /// One permit: the running scan.

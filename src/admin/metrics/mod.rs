@@ -8,8 +8,8 @@ use std::sync::Arc;
 pub use lyncpin_node::clock::seconds_until;
 
 use super::backend::Backend;
-use super::view::figures::Figures;
 use super::view::{ClusterView, LinkView, NodeView};
+use crate::view::Figures;
 
 /// The data for one scrape.
 pub struct Scrape {

@@ -5,8 +5,7 @@ use axum::http::Method;
 use axum::response::Response;
 use lyncpin_node::history::{Entry, Kind};
 
-use crate::http::dry_run::is_preview;
-use crate::http::response::{AuditDetail, AuditTarget, Unchanged};
+use crate::http::{AuditDetail, AuditTarget, Unchanged, is_preview};
 
 /// The entry that a route adds to the history. The text follows the operator's name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -8,6 +8,7 @@ use axum::extract::{ConnectInfo, State};
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
 use futures_util::StreamExt;
+use lyncpin_proto::machine::access::Role;
 use utoipa::openapi::{ObjectBuilder, Ref, RefOr, Schema, Type};
 use utoipa::{PartialSchema, ToSchema};
 use utoipa_axum::routes;
@@ -16,12 +17,9 @@ use super::audit::Audit;
 use super::state::{AdminState, Shared};
 use super::table::RouteTable;
 use crate::auth::identity::Identity;
-use crate::events::event::Event;
-use crate::http::Caller;
-use crate::http::response::{ErrorBody, error_response};
-use crate::http::stream::{event_stream, full, too_many};
-use crate::http::stream_limit::{Reader, StreamLimit};
-use crate::view::role::Role;
+use crate::events::Event;
+use crate::http::stream::{Reader, StreamLimit, event_stream, full, too_many};
+use crate::http::{Caller, ErrorBody, error_response};
 
 const LAST_EVENT_ID: &str = "last-event-id";
 

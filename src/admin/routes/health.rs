@@ -6,20 +6,19 @@ use axum::http::{StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::transport::OpenFiles;
+use lyncpin_proto::machine::access::Role;
 use lyncpin_proto::machine::alone::LAST_RESORT;
 use utoipa_axum::routes;
 
 use super::audit::Audit;
 use super::state::{AdminState, Shared};
 use super::table::{Access, RouteTable};
-use crate::NotReady;
 use crate::feature::status::{LOCAL_WAIT, refresh};
-use crate::health_checks;
-use crate::http::response::{ErrorBody, error_response};
+use crate::http::{ErrorBody, error_response};
 use crate::metrics::Scrape;
 use crate::view::health::HealthStatus;
-use crate::view::role::Role;
 use crate::view::{ClusterView, NodeView};
+use crate::{NotReady, health_checks};
 
 pub(super) fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(livez), Access::Public, Audit::None);

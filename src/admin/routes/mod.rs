@@ -8,14 +8,11 @@ pub mod audit;
 pub mod events;
 mod guard;
 mod health;
-mod openapi;
-mod pass;
-pub mod responses;
+pub mod openapi;
 pub mod state;
 pub mod table;
 
-use std::sync::Arc;
-use std::sync::OnceLock;
+use std::sync::{Arc, OnceLock};
 
 use axum::extract::{DefaultBodyLimit, State};
 use axum::http::{StatusCode, header};
@@ -26,14 +23,13 @@ use utoipa_axum::routes;
 
 use self::audit::Audit;
 use self::guard::guard;
-use self::state::AdminState;
-use self::state::Shared;
+use self::state::{AdminState, Shared};
 use self::table::{Access, RouteTable};
 use super::auth::identity::{FindPerson, FindSignIn};
 use super::backend_slot::BackendSlot;
-use super::http::response::error_response;
 use super::metrics::{self, Metric};
 use super::page::{self, PageFiles};
+use crate::http::error_response;
 
 /// Limit for the body of a request. A backup and an import have limits of their own.
 const BODY_BYTES_MAX: usize = 64 * 1024;

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use axum::Router;
 use axum::extract::{MatchedPath, Request};
 use axum::http::Method;
+use lyncpin_proto::machine::access::Role;
 use lyncpin_proto::machine::api_token::TokenScope;
 use utoipa::openapi::extensions::ExtensionsBuilder;
 use utoipa::openapi::path::{Operation, Parameter, ParameterIn, PathItem};
@@ -13,8 +14,7 @@ use utoipa::openapi::{OpenApi, Ref, RefOr};
 use utoipa_axum::router::{OpenApiRouter, UtoipaMethodRouter};
 
 use super::audit::Audit;
-use super::responses;
-use crate::view::role::Role;
+use super::openapi;
 
 /// The clients that may use a route.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -121,13 +121,13 @@ fn document_access(operation: &mut Operation, method: &Method, access: Access) {
     }
     let responses = match access {
         Access::Public => return,
-        Access::Role(Role::User) | Access::Token(_) => responses::phone_guard_refusals(),
+        Access::Role(Role::User) | Access::Token(_) => openapi::phone_guard_refusals(),
         Access::SignIn | Access::Role(_) | Access::Secrets => {
             if !method.is_safe() {
                 let operator = RefOr::Ref(Ref::new("#/components/parameters/Operator"));
                 operation.parameters.get_or_insert_default().insert(0, operator);
             }
-            responses::guard_refusals()
+            openapi::guard_refusals()
         }
     };
     add_missing(operation, responses);
@@ -135,13 +135,13 @@ fn document_access(operation: &mut Operation, method: &Method, access: Access) {
 
 fn document_secrets(operation: &mut Operation, method: &Method) {
     document_access(operation, method, Role::Administrator.into());
-    let no_quorum = responses::documented_error("This node has no quorum, and accepts only its own token here.");
+    let no_quorum = openapi::documented_error("This node has no quorum, and accepts only its own token here.");
     add_missing(operation, [("503".to_owned(), no_quorum.into())].into());
 }
 
 fn document_token(operation: &mut Operation, method: &Method) {
     document_access(operation, method, Role::User.into());
-    let forbidden = responses::documented_error("The token has another scope, or is another person's.");
+    let forbidden = openapi::documented_error("The token has another scope, or is another person's.");
     add_missing(operation, [("403".to_owned(), forbidden.into())].into());
 }
 
@@ -152,10 +152,10 @@ fn document_invalid_requests(operation: &mut Operation) {
     let has_query = operation.parameters.iter().flatten().any(is_in_query);
     let has_json =
         matches!(&operation.request_body, Some(RefOr::T(body)) if body.content.contains_key("application/json"));
-    add_missing(operation, responses::extractor_rejections(has_query, has_json));
+    add_missing(operation, openapi::extractor_rejections(has_query, has_json));
 }
 
-fn add_missing(operation: &mut Operation, responses: responses::Responses) {
+fn add_missing(operation: &mut Operation, responses: openapi::Responses) {
     for (status, response) in responses {
         operation.responses.responses.entry(status).or_insert(response);
     }

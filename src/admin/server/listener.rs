@@ -1,6 +1,7 @@
 //! Serves the HTTP connections of one listener. Its limits apply to every route of the admin API and the phone page.
 
-use std::net::SocketAddr;
+use std::future::pending;
+use std::net::{IpAddr, SocketAddr};
 use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -16,19 +17,19 @@ use hyper::server::conn::http1;
 use hyper::service::{Service, service_fn};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
-use lyncpin_node::transport::{Accepted, Listener, Stream};
+use lyncpin_node::transport::{Accepted, Balancers, KeptEngine, Listener, Stream};
+use lyncpin_proto::config::Admin;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
+use tracing::error;
 
-use super::body_timeout::BodyTimeout;
 use super::connections::{Admitted, Connection, ConnectionState, Connections};
+use super::listen_options;
 use super::open_pages::{OpenPage, Page};
-use super::write_timeout::WriteTimeout;
-use crate::http::response::error_response;
-use crate::http::stream::{full, holding};
-use crate::http::stream_limit::StreamLimit;
-use crate::http::{Caller, dry_run};
+use super::timeouts::{BodyTimeout, WriteTimeout};
+use crate::http::stream::{StreamLimit, full, holding};
+use crate::http::{self, Caller, error_response};
 
 /// The head of a request must be complete this long after the connection was opened, or after the last response.
 const HEAD_TIMEOUT: Duration = Duration::from_secs(10);
@@ -140,7 +141,7 @@ impl Client {
         let mut response = if is_surplus && !HEALTH_CHECKS.contains(&request.uri().path()) {
             let reason = "this port has reached its connections_max; close unused pages, or try again later";
             full(error_response(StatusCode::SERVICE_UNAVAILABLE, reason))
-        } else if let Some(refused) = dry_run::dry_run_refusal(request.method(), request.uri()) {
+        } else if let Some(refused) = http::dry_run_refusal(request.method(), request.uri()) {
             refused
         } else {
             self.route(request).await
@@ -168,4 +169,39 @@ impl Client {
             response
         }
     }
+}
+
+// A further listener of the admin API, at the virtual IP. That address is a setting of the site, and may change.
+
+pub(super) async fn follow_virtual_ip(
+    mut wanted: watch::Receiver<Option<IpAddr>>,
+    config: Admin,
+    balancers: Balancers,
+    engine: Arc<KeptEngine>,
+    app: Router,
+    closed: watch::Receiver<bool>,
+) {
+    loop {
+        let address = *wanted.borrow_and_update();
+        let serving = async {
+            if let Some(socket) = address.and_then(|address| socket_at(&config, address)) {
+                match Listener::bind_ahead(listen_options(&config, socket, &balancers), Some(engine.clone())) {
+                    Ok(listener) => serve(listener, app.clone(), config.connections_max, closed.clone()).await,
+                    Err(error) => error!("the admin page cannot listen on {socket}: {error}"),
+                }
+            }
+            pending().await
+        };
+        tokio::select! {
+            () = serving => {}
+            changed = wanted.changed() => if changed.is_err() { return },
+        }
+    }
+}
+
+/// `None`: the admin page is only for this machine, or it listens on all addresses.
+fn socket_at(config: &Admin, address: IpAddr) -> Option<SocketAddr> {
+    let own = config.listen.iter().find(|own| own.security.is_secure() && !own.is_loopback())?;
+    let is_everywhere = own.host.parse().is_ok_and(|host: IpAddr| host.is_unspecified());
+    (!is_everywhere).then_some(SocketAddr::new(address, own.port))
 }

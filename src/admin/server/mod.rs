@@ -1,11 +1,9 @@
 //! The listeners of the admin API, and the thread that serves them.
 
-mod body_timeout;
 mod connections;
 pub mod listener;
 pub mod open_pages;
-mod pair_address;
-mod write_timeout;
+mod timeouts;
 
 use std::io;
 use std::net::{IpAddr, SocketAddr};
@@ -139,7 +137,7 @@ impl AdminServer {
                 let app = routes::router(state);
                 if let Some(engine) = certificate {
                     // Both end with the runtime.
-                    spawn_task(pair_address::follow_virtual_ip(
+                    spawn_task(listener::follow_virtual_ip(
                         wanted,
                         config.clone(),
                         listed,

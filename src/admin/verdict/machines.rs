@@ -4,7 +4,7 @@
 //! no quorum, is drained, or is not ready. The lack of a spare machine is reported only if nothing else is found here.
 
 use lyncpin_proto::alert::{Alert, AlertKind};
-use lyncpin_proto::text::plural::listed;
+use lyncpin_proto::text::listed;
 
 use super::{Site, causes, stop};
 use crate::view::{SeenNode, ServiceView};

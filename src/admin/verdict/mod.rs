@@ -17,7 +17,7 @@ use std::cmp::Reverse;
 
 use lyncpin_cluster::mutant::{Mutant, mutant};
 use lyncpin_proto::alert::{Alert, AlertKind, Severity, Tag};
-use lyncpin_proto::text::plural::{counted, listed};
+use lyncpin_proto::text::{counted, listed};
 
 use super::backend::Backend;
 use super::view::health::{AlertView, HealthStatus, Level};

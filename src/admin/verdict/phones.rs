@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use lyncpin_proto::alert::{Alert, AlertKind};
-use lyncpin_proto::text::plural::{counted, listed};
+use lyncpin_proto::text::{counted, listed};
 
 use super::{Site, services};
 use crate::view::health::{RefusedPhoneView, ServerPhonesView};

@@ -1,7 +1,7 @@
 //! Whether users are led to exactly the nodes that can serve them. Each node reports by itself if the way leads nowhere.
 
 use lyncpin_proto::alert::{Alert, AlertKind};
-use lyncpin_proto::text::plural::listed;
+use lyncpin_proto::text::listed;
 
 use super::Site;
 use crate::view::{WayInView, WayView};

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use lyncpin_proto::id::Timestamp;
 
 use super::block::Block;
-use super::number::{is_respelling, number};
 use super::originated::{Purpose, original};
+use super::party::{is_respelling, number};
 use super::route::{Destination, Route};
 
 /// `Uniqueid` of a channel.

@@ -13,7 +13,7 @@ use md5::{Digest, Md5};
 use super::actions::{NO_MODULE, check_module};
 use super::block::{Action, Block};
 use super::channels::VARIABLES;
-use super::modules::Module;
+use super::examination::Module;
 use super::{LinkRequest, Output, Received, SystemStatus};
 
 /// ActionIDs of the link's own actions.

@@ -10,7 +10,7 @@ use lyncpin_proto::machine::user_list::PERSON_CHARS_MAX;
 
 use super::actions::read_database;
 use super::block::Action;
-use super::number::{caller_id, is_extension};
+use super::party::{caller_id, is_extension};
 
 /// When this many phones are stored, nothing is learned of further ones.
 const PHONES_MAX: usize = 20_000;

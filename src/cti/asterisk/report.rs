@@ -15,8 +15,7 @@ use lyncpin_proto::machine::reconcile::reconcile;
 
 use super::channel::Channel;
 use super::channels::{Channels, End};
-use super::number::number;
-use super::party::marked;
+use super::party::{marked, number};
 use super::route::{ANSWERED_ELSEWHERE, CALL_REJECTED, USER_BUSY, is_refusal};
 use super::view::{ANONYMOUS, Leg, Legs, is_up};
 

@@ -1,10 +1,11 @@
-//! Asks for the caller ID of each phone, one phone after the other. So the phone book also has people without
-//! Lync. Asterisk has no list of caller IDs, and the details of an endpoint would include its password.
+//! Lists phones, queues and mailboxes for an administrator. So the phone book also has people without Lync. Asterisk has
+//! no list of caller IDs, and the details of an endpoint would include its password.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use lyncpin_proto::id::Timestamp;
+use tokio::sync::mpsc;
 
 use super::Output;
 use super::block::{Action, Block};
@@ -112,4 +113,59 @@ impl Survey {
 fn is_trunk(row: &Block) -> bool {
     let (outbound, contacts) = (row.get("OutboundAuths"), row.get("Contacts"));
     (!outbound.is_empty() && outbound != row.get("Auths")) || (!contacts.is_empty() && !contacts.contains('@'))
+}
+
+/// ActionID of the list.
+pub const REQUESTED_LIST: &str = "requested-list";
+const ROWS_MAX: usize = 20_000;
+
+/// What is listed. Each row has a name and a value.
+#[derive(Clone, Copy, Debug)]
+pub enum ListOf {
+    /// Their rows have no value.
+    Queues,
+    /// Each number with its mail addresses. Asterisk counts the messages of every mailbox for this list, and no caller
+    /// reaches a mailbox meanwhile (`manager_list_voicemail_users` in app_voicemail.c). So never ask for it regularly.
+    Mailboxes,
+}
+
+#[derive(Debug)]
+pub struct RequestedList {
+    of: ListOf,
+    rows: Vec<(String, String)>,
+    reply: mpsc::Sender<Vec<(String, String)>>,
+}
+
+impl RequestedList {
+    pub fn new(of: ListOf, reply: mpsc::Sender<Vec<(String, String)>>) -> Self {
+        Self { of, rows: Vec::new(), reply }
+    }
+
+    pub fn query(&self) -> Output {
+        let action = match self.of {
+            ListOf::Queues => "QueueStatus",
+            ListOf::Mailboxes => "VoicemailUsersList",
+        };
+        Output::Write(Action::new(action).written(REQUESTED_LIST))
+    }
+
+    /// Handles the response or a row. `None`: the list is complete, and the reply is sent.
+    pub fn received(mut self, block: &Block) -> Option<Self> {
+        match block.get("Event") {
+            _ if self.rows.len() >= ROWS_MAX => {}
+            "QueueParams" => self.rows.push((block.get("Queue").to_owned(), String::new())),
+            "VoicemailUserEntry" => {
+                self.rows.push((block.get("VoiceMailbox").to_owned(), block.get("Email").to_owned()))
+            }
+            _ => {}
+        }
+        // Without the module, or without any mailbox, Asterisk sends a response and no list.
+        let has_no_list = !block.get("Response").is_empty() && block.get("EventList") != "start";
+        if !has_no_list && block.get("EventList") != "Complete" {
+            return Some(self);
+        }
+        // Err: the administrator no longer waits.
+        let _ = self.reply.try_send(self.rows);
+        None
+    }
 }

@@ -3,10 +3,8 @@
 pub mod app_session;
 pub(super) mod connection;
 pub mod frame;
-pub mod invoke;
 pub mod lab_front_desk;
 pub(super) mod parameters;
-mod status;
 
 use lyncpin_proto::config::{ApplicationSession, Cti, Secret};
 use lyncpin_proto::csta::{ED3, ED4, ED5, Failure, Outcome, Service};
@@ -15,9 +13,8 @@ use lyncpin_proto::machine::link::{InvokeId, LinkRequest, LoginRefusal, Received
 use lyncpin_proto::machine::whole_call::CallNews;
 
 use self::app_session::{AppSession, LoginInfo};
-use self::connection::{Connection, Content, Decoded, RequestKind};
+use self::connection::{Connection, Content, Decoded, RequestKind, StatusReader};
 use self::parameters::Parameters;
-use self::status::StatusReader;
 use super::party_origins::{IsAmbiguous, PartyOrigins};
 use super::{Driver, EncodeError, LinkBroken, Output};
 

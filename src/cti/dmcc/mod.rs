@@ -1,25 +1,20 @@
 //! Driver for Avaya AES (Device, Media and Call Control), with a log-in and its own device ids.
 
 mod devices;
-mod ending;
-mod in_use;
-mod login;
 mod messages;
-mod private;
-
 #[cfg(test)]
 mod tests;
 
+use std::collections::HashMap;
+
 use lyncpin_proto::config::{Cti, Secret};
 use lyncpin_proto::csta::tree::Tree;
-use lyncpin_proto::csta::{self, EventBody, Failure, Outcome, Payload, Service};
+use lyncpin_proto::csta::{self, ConnectionId, EventBody, Failure, Outcome, Payload, Service};
 use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::link::{InvokeId, LinkRequest, LoginRefusal, Received, SystemStatus};
 
-use self::devices::Devices;
-use self::ending::Endings;
-use self::in_use::InUse;
-use self::private::Private;
+use self::devices::{Devices, InUse};
+use self::messages::Private;
 use super::csta::app_session::AppSession;
 use super::csta::connection::{Connection, Content, Decoded, RequestKind};
 use super::csta::frame::Frame;
@@ -27,6 +22,8 @@ use super::csta::parameters::Parameters;
 use super::csta::{encode_own, for_the_switch, interpret};
 use super::party_origins::{IsAmbiguous, PartyOrigins};
 use super::{Driver, EncodeError, LinkBroken, Output};
+use crate::csta::app_session::{self, LoginInfo};
+use crate::csta::refusal;
 
 /// The remedy for a refusal whose cause the Communication Manager does not name.
 pub fn station_remedy(failure: &Failure) -> Option<&'static str> {
@@ -100,7 +97,7 @@ impl DmccDriver {
     }
 
     fn frame(&mut self, frame: Frame, now: Timestamp) -> Result<Vec<Output>, LinkBroken> {
-        let switch = match private::read_private(&frame.body, self.switch_name()) {
+        let switch = match messages::read_private(&frame.body, self.switch_name()) {
             Some(Private::Exception { failure, text }) => {
                 let decoded = self.exception(frame.invoke, failure, text);
                 return self.interpret(decoded, now);
@@ -429,5 +426,80 @@ impl Driver for DmccDriver {
             bytes.extend(self.connection.request(RequestKind::Aside, &messages::release_device_id(id), now)?);
         }
         Ok(if bytes.is_empty() { Vec::new() } else { vec![Output::Write(bytes)] })
+    }
+}
+
+// Communication Manager clears only an active connection, so a held call is resumed before it is ended.
+//
+// ```text
+// ClearConnection ──refused for its state──▶ RetrieveCall ──done──▶ ClearConnection
+//                                                 └──refused──▶ the first refusal
+// ```
+
+/// Each open ClearConnection, with its refusal while the call is being resumed.
+#[derive(Debug, Default)]
+struct Endings(HashMap<InvokeId, (ConnectionId, Option<Outcome>)>);
+
+impl Endings {
+    pub fn sent(&mut self, invoke_id: InvokeId, service: &Service) {
+        if let Service::ClearConnection { connection, .. } = service {
+            self.0.insert(invoke_id, (connection.clone(), None));
+        }
+    }
+
+    /// The service to send next. `None`: `outcome` is the result now.
+    pub fn next(&mut self, invoke_id: InvokeId, outcome: &mut Outcome) -> Option<Service> {
+        let (connection, refusal) = self.0.remove(&invoke_id)?;
+        match (refusal, &*outcome) {
+            (None, Outcome::Failed(Failure::StateIncompatibility(_))) => {
+                self.0.insert(invoke_id, (connection.clone(), Some(outcome.clone())));
+                Some(Service::RetrieveCall { call: connection })
+            }
+            (None, _) => None,
+            (Some(_), Outcome::RetrieveCall) => Some(Service::ClearConnection { connection, reason: None }),
+            (Some(refusal), _) => {
+                *outcome = refusal;
+                None
+            }
+        }
+    }
+
+    pub fn abandon(&mut self, invoke_id: InvokeId) {
+        self.0.remove(&invoke_id);
+    }
+}
+
+// The log-in, which always starts a new session.
+
+const APPLICATION_ID: &str = "lyncpin";
+/// Requested protocol versions, best first. The AES grants one, and that string is then the namespace.
+const PROTOCOL_VERSIONS: [&str; 4] = ["ed3/priv7", "ed3/priv5", "ed3/priv3", "ed3/priv1"];
+const PROTOCOL_BASE: &str = "http://www.ecma-international.org/standards/ecma-323/csta/";
+
+impl DmccDriver {
+    fn login(&mut self, now: Timestamp) -> Result<Vec<u8>, EncodeError> {
+        let start = AppSession::Start {
+            application_id: APPLICATION_ID.into(),
+            login: Some(LoginInfo {
+                user_name: self.link.user().unwrap_or_default().to_owned(),
+                password: self.password.reveal().to_owned(),
+                cleanup_delay_s: self.link.cleanup_delay_s,
+                session_id: String::new(),
+            }),
+            protocol_versions: PROTOCOL_VERSIONS.map(|version| format!("{PROTOCOL_BASE}{version}")).into(),
+            duration_s: self.link.session_duration_s,
+        };
+        self.connection.request(RequestKind::Login, &app_session::write(&start), now)
+    }
+
+    fn logged_in(&mut self, content: Content) -> Received {
+        match content {
+            Content::Session(AppSession::Started { session_id, protocol_version, duration_s }) => {
+                self.connection.granted(&protocol_version);
+                self.session_id = Some(session_id);
+                Received::Granted { duration_ms: u64::from(duration_s) * 1000, resumed: false }
+            }
+            refused => Received::LoginRefused(refusal(refused)),
+        }
     }
 }

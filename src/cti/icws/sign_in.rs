@@ -7,10 +7,9 @@ use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::link::InvokeId;
 use serde_json::{Value, json};
 
-use super::phone::{Phone, Stage};
+use super::phone::{Phone, Stage, Station};
 use super::refusal::{CLIENT_LICENCE, Refusal, is_about_account, words};
-use super::station::Station;
-use super::watch::subscription;
+use super::subscriptions::subscription;
 use super::wire::{Arrival, Method, RequestTarget};
 use super::{IcwsDriver, Output, Received, RequestKind, is_down, kind};
 

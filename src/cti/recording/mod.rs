@@ -2,7 +2,6 @@
 //!
 //! A file has one [`Entry`] in each line. [`Recorder`] makes them from bytes, and [`replay`] gives them to a driver.
 
-mod formats;
 mod replay;
 mod substitutes;
 #[cfg(test)]

@@ -5,7 +5,7 @@ use lyncpin_node::clock::utc;
 use lyncpin_proto::machine::call_back::CallBack;
 use lyncpin_proto::machine::tel::Tel;
 use lyncpin_proto::machine::transaction::fingerprint;
-use lyncpin_proto::text::plural::counted;
+use lyncpin_proto::text::counted;
 use serde::{Deserialize, Serialize};
 
 use super::debounce::News;

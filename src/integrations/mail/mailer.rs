@@ -9,7 +9,7 @@ use lyncpin_cluster::backoff::Backoff;
 use lyncpin_node::clock::now_ms;
 use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::config::{Cluster, Config, Mail};
-use lyncpin_proto::text::plural::listed;
+use lyncpin_proto::text::listed;
 use parking_lot::Mutex;
 use tokio::time::{Instant, timeout, timeout_at};
 use tracing::warn;

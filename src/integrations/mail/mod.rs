@@ -12,23 +12,27 @@ mod letter;
 pub(super) mod mailer;
 mod messages;
 mod outbox;
-pub mod routes;
 mod smtp;
-
 #[cfg(test)]
 mod tests;
 
 use std::path::PathBuf;
-use std::sync::Arc;
-use std::sync::Weak;
+use std::sync::{Arc, Weak};
 
-use lyncpin_admin::Backend;
+use axum::extract::State;
 use lyncpin_admin::feature::{Context, Feature};
+use lyncpin_admin::routes::audit::Audit;
+use lyncpin_admin::routes::openapi::{Executed, Failed, Refused};
+use lyncpin_admin::routes::state::{AdminState, Shared};
+use lyncpin_admin::routes::table::RouteTable;
+use lyncpin_admin::{ApiError, Backend, Done, Refusal};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::supervision::spec::ChildSpec;
 use lyncpin_proto::alert::Alert;
+use lyncpin_proto::machine::access::Role;
 use parking_lot::Mutex;
+use utoipa_axum::routes;
 
 use self::ledger::Ledger;
 use self::mailer::Mailer;
@@ -83,4 +87,24 @@ impl Mail {
             alerts::follow(&self.mailer, &self.node, &*backend, ledger).await;
         }
     }
+}
+
+// `POST /api/v1/mail/test`.
+
+pub fn declare(table: &mut RouteTable<AdminState>) {
+    table.add(routes!(test_mail), Role::Operator, Audit::Change("sent a test mail"));
+}
+
+/// Send a test mail from this node to the recipients of alerts.
+#[utoipa::path(
+    post,
+    path = "/api/v1/mail/test",
+    operation_id = "testMail",
+    tag = "Act",
+    responses(Executed, Refused, Failed)
+)]
+async fn test_mail(State(state): Shared) -> Result<Done, ApiError> {
+    let backend = state.backend();
+    backend.feature::<Node>().map_err(|_| Refusal::SendsNoMail)?;
+    backend.feature_or::<Mail>(Refusal::MailOff)?.mailer.test().await
 }

@@ -1,9 +1,12 @@
-//! Turns the results of requests into counters, log lines and one alert.
+//! Turns the results of requests into metrics, log lines and one alert.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use lyncpin_admin::metrics::Kind::Counter;
+use lyncpin_admin::metrics::Metric;
+use lyncpin_admin::metrics::list::counted;
 use lyncpin_node::counters::Counters;
 use lyncpin_node::entra::EntraError;
 use lyncpin_proto::alert::{Alert, AlertKind};
@@ -134,3 +137,26 @@ impl Health {
             .then(|| Alert::new(AlertKind::Teams, "calls reach Teams more than a minute late", remedy))
     }
 }
+
+// The metrics of "In a call" in Microsoft Teams.
+
+pub const LIST: &[Metric] = &[
+    Metric {
+        name: "lyncpin_teams_requests_total",
+        kind: Counter,
+        help: "Requests to Microsoft, by `kind` (sign_in, lookup, presence) and `outcome` (ok, throttled, failed).",
+        samples: |scrape| {
+            let of_kind = |kind: &'static str| {
+                let samples = counted(scrape, &format!("teams_{kind}"), "outcome", &["ok", "throttled", "failed"]);
+                samples.into_iter().map(move |sample| sample.and("kind", kind))
+            };
+            ["sign_in", "lookup", "presence"].into_iter().flat_map(of_kind).collect()
+        },
+    },
+    Metric {
+        name: "lyncpin_teams_skipped_total",
+        kind: Counter,
+        help: "Times that a user was left out of Teams for an hour, with the `reason` no_account.",
+        samples: |scrape| counted(scrape, "teams", "reason", &["no_account"]),
+    },
+];

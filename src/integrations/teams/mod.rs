@@ -2,12 +2,9 @@
 //!
 //! `machine` decides without I/O, and `sender` carries out its actions through Microsoft Graph (`graph`).
 
-mod access;
 pub mod graph;
-mod health;
+pub mod health;
 mod machine;
-pub mod metrics;
-mod records;
 mod sender;
 
 use std::sync::Arc;
@@ -24,10 +21,9 @@ use lyncpin_proto::config;
 use parking_lot::Mutex;
 use tokio::time::sleep;
 
-use self::access::Access;
 use self::graph::{GraphClient, Step};
 use self::health::Health;
-use self::records::ROSTER;
+use self::sender::{Access, ROSTER};
 
 const REPORT_INTERVAL: Duration = Duration::from_millis(500);
 

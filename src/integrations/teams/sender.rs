@@ -1,19 +1,29 @@
 //! Carries out the decisions of [`Statuses`] while this node is the chosen one.
 
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::rc::Rc;
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
+use lyncpin_cluster::backoff::Backoff;
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::entra::Token;
-use tokio::time::{interval, sleep};
+use lyncpin_node::store::job::Roster;
+use lyncpin_node::store::kinds::RecordType;
+use lyncpin_node::store::site::{Edit, EditError};
+use lyncpin_node::store::{RecordBody, Records};
+use lyncpin_proto::id::Timestamp;
+use serde::{Deserialize, Serialize};
+use tokio::sync::Notify;
+use tokio::time::{Instant, interval, sleep, timeout_at};
 use tracing::{debug, info};
 
-use super::access::Access;
 use super::graph::{GraphClient, Step, outcome_of};
 use super::health::Health;
-use super::machine::{Action, Batch, Outcome, Statuses};
-use super::records::{self, ROSTER};
+use super::machine::{Action, Batch, Mark, ObjectId, Outcome, Statuses};
 
 const BUSY_TICK: Duration = Duration::from_millis(50);
 const IDLE_TICK: Duration = Duration::from_millis(250);
@@ -41,8 +51,8 @@ impl Sender<'_> {
         let mut events = feed.subscribe();
         let mut reachability = feed.watch_reachability();
         let mut comparisons = interval(COMPARE_INTERVAL);
-        let marks = records::stored_marks(store);
-        let paused_until = records::stored_pause(store);
+        let marks = stored_marks(store);
+        let paused_until = stored_pause(store);
         let mut statuses = Statuses::resume(marks, paused_until, &feed.users_in_call(), rate, clock.now());
         let mut commits = FuturesUnordered::new();
         let mut requests = FuturesUnordered::new();
@@ -78,7 +88,7 @@ impl Sender<'_> {
 
     /// `None`: the batch may not be stored. The next one repeats it.
     async fn save(&self, batch: Batch) -> Option<Batch> {
-        let Err(error) = records::save_marks(&self.node.records, &batch).await else { return Some(batch) };
+        let Err(error) = save_marks(&self.node.records, &batch).await else { return Some(batch) };
         debug!(reason = %error, "changes for Teams wait for the store");
         sleep(IDLE_TICK).await;
         None
@@ -114,4 +124,93 @@ impl Sender<'_> {
         }
         result.unwrap_or_else(|error| outcome_of(&error))
     }
+}
+
+// Keeps a valid token for Graph.
+
+const BACKOFF: Backoff = Backoff { first_ms: 500, ceiling_ms: 60_000 };
+const RETRY_AFTER_MS_MAX: u64 = 900_000;
+
+#[derive(Default)]
+pub(super) struct Access {
+    token: RefCell<Option<Rc<Token>>>,
+    renewal: Notify,
+}
+
+impl Access {
+    pub fn token(&self) -> Option<Rc<Token>> {
+        self.token.borrow().clone().filter(|token| Instant::now() < token.expires_at)
+    }
+
+    /// Signs in again before the token is due, as soon as the back-off allows.
+    pub fn renew(&self) {
+        self.renewal.notify_one();
+    }
+
+    pub async fn keep(&self, client: &GraphClient, node: &Node, health: &Health) -> ! {
+        // Each is counted in a row.
+        let mut failures = 0;
+        let mut early_renewals = 0;
+        loop {
+            while !node.may_act() {
+                sleep(BACKOFF.delay(1)).await;
+            }
+            let result = client.sign_in().await;
+            health.note(Step::SignIn, result.as_ref().err(), &node.counters);
+            failures = if result.is_ok() { 0 } else { failures + 1 };
+            match result {
+                Ok(token) => {
+                    let renew_at = token.renew_at;
+                    self.token.replace(Some(Rc::new(token)));
+                    sleep(BACKOFF.delay(early_renewals)).await;
+                    let is_early = timeout_at(renew_at, self.renewal.notified()).await.is_ok();
+                    early_renewals = if is_early { early_renewals + 1 } else { 0 };
+                }
+                Err(error) => {
+                    let retry_after_ms = error.retry_after_ms().unwrap_or_default().min(RETRY_AFTER_MS_MAX);
+                    sleep(Duration::from_millis(BACKOFF.delay_ms(failures).max(retry_after_ms))).await;
+                }
+            }
+        }
+    }
+}
+
+// The records with which another node continues.
+
+/// A seat for each node that can send.
+pub(super) const ROSTER: Roster<{ RecordType::TeamsSeat as u8 }> = Roster { prefix: RecordType::TeamsSeat.prefix() };
+/// The object id follows.
+const MARKS: &str = RecordType::TeamsMark.prefix();
+const PAUSE: &str = RecordType::TeamsPause.prefix();
+
+impl RecordBody for Mark {
+    const KIND: u8 = RecordType::TeamsMark as u8;
+}
+
+#[derive(PartialEq, Serialize, Deserialize)]
+struct Pause {
+    until: Timestamp,
+}
+
+impl RecordBody for Pause {
+    const KIND: u8 = RecordType::TeamsPause as u8;
+}
+
+pub(super) fn stored_marks(records: &Records) -> Vec<(ObjectId, Mark)> {
+    let all = records.load_all::<Mark>(MARKS).flatten();
+    all.filter_map(|mark| Some((ObjectId::parse(mark.key.strip_prefix(MARKS)?)?, mark.value))).collect()
+}
+
+pub(super) fn stored_pause(records: &Records) -> Timestamp {
+    records.load::<Pause>(PAUSE).ok().flatten().map(|pause| pause.value.until).unwrap_or_default()
+}
+
+pub(super) async fn save_marks(records: &Records, batch: &Batch) -> Result<(), EditError<!>> {
+    if let Some(until) = batch.paused_until {
+        records.edit::<Pause, !>(PAUSE, |_| Ok(Edit::Put(Pause { until }))).await?;
+    }
+    let marks: BTreeMap<Arc<str>, Option<&Mark>> =
+        batch.marks.iter().map(|(id, mark)| (format!("{MARKS}{id}").into(), mark.as_ref())).collect();
+    let keys: Vec<Arc<str>> = marks.keys().cloned().collect();
+    records.edit_all(&keys, |key, _| Ok(marks[key].cloned().map_or(Edit::Remove, Edit::Put))).await
 }

@@ -2,7 +2,6 @@
 //!
 //! `machine` decides which watches to start and end, and `scheduler` carries that out. The same task runs the call feed.
 
-mod machine;
 mod scheduler;
 
 use std::sync::Arc;

@@ -4,16 +4,13 @@
 //! `machine` decides without I/O which event is posted when, and `sender` posts it.
 
 mod endpoint;
-mod job;
 pub mod machine;
-pub mod metrics;
 mod outbox;
 pub mod routes;
 mod sender;
-mod status;
+pub mod status;
 #[cfg(test)]
 mod tests;
-mod view;
 
 use std::sync::Arc;
 
@@ -29,9 +26,9 @@ use serde_json::{Value, json};
 
 use self::endpoint::Endpoint;
 use self::machine::Attempt;
+use self::routes::ReceiverView;
 use self::sender::Network;
 use self::status::Status;
-use self::view::ReceiverView;
 
 pub struct Webhooks {
     node: Arc<Node>,
@@ -49,7 +46,7 @@ impl Webhooks {
     }
 
     async fn run(self: Arc<Self>) -> ! {
-        job::run_job(&self.settings, &self.node.records, self.node.clock, &*self).await
+        sender::run_job(&self.settings, &self.node.records, self.node.clock, &*self).await
     }
 }
 
@@ -62,7 +59,7 @@ impl Feature for Webhooks {
     /// Only the sending node reports them, so that the verdict has each once.
     fn alerts(&self) -> Vec<Alert> {
         let Node { records, clock, .. } = &*self.node;
-        if self.settings.receivers.is_empty() || !job::ROSTER.is_chosen(records) {
+        if self.settings.receivers.is_empty() || !sender::ROSTER.is_chosen(records) {
             return Vec::new();
         }
         let receivers = self.settings.receivers.iter();

@@ -3,14 +3,16 @@
 use axum::Json;
 use axum::extract::{Path, State};
 use lyncpin_admin::routes::audit::Audit;
-use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
+use lyncpin_admin::routes::openapi::{Executed, Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
-use lyncpin_admin::view::role::Role;
 use lyncpin_admin::{ApiError, Backend, Done};
+use lyncpin_proto::machine::access::Role;
+use serde::Serialize;
+use utoipa::ToSchema;
 use utoipa_axum::routes;
 
-use super::view::ReceiverView;
+use super::machine::{ReceiverState, WebhookFailure};
 use super::{TestError, Webhooks};
 
 pub fn declare(table: &mut RouteTable<AdminState>) {
@@ -40,4 +42,21 @@ async fn test_receiver(State(state): Shared, Path(name): Path<String>) -> Result
 /// Empty at a witness, and while a node starts.
 pub(super) fn receivers_of(backend: &dyn Backend) -> Vec<ReceiverView> {
     backend.feature::<Webhooks>().map(|webhooks| webhooks.receivers()).unwrap_or_default()
+}
+
+/// The counts are those of the whole pair, since the receiver was added.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct ReceiverView {
+    pub name: String,
+    /// Its URL without path and query, which may hold a secret.
+    pub address: String,
+    pub state: ReceiverState,
+    pub queued: u64,
+    pub delivered: u64,
+    /// Ringing and answered events that were not delivered within 30 seconds.
+    pub late: u64,
+    /// Ends of calls that were not delivered within the queue's limits.
+    pub dropped: u64,
+    /// The last five reasons, newest first.
+    pub failures: Vec<WebhookFailure>,
 }

@@ -54,7 +54,9 @@ impl Site {
     async fn serve(&self, node: &Records, receivers: &[&str], seconds: u64) {
         let settings =
             config::Webhooks { receivers: receivers.iter().copied().map(receiver).collect(), ..Default::default() };
-        timeout(Duration::from_secs(seconds), job::run_job(&settings, node, self.clock, self)).await.unwrap_err();
+        timeout(Duration::from_secs(seconds), super::sender::run_job(&settings, node, self.clock, self))
+            .await
+            .unwrap_err();
     }
 
     /// A missed call each minute. Returns the ids of the events.
@@ -80,7 +82,7 @@ async fn every_end_arrives_after_an_hour_and_a_takeover_and_the_other_receiver_n
     let one = site.join("node1").await;
     let two = site.join("node2").await;
     // As after node2 has served alone.
-    job::ROSTER.enter(&one, "node2").await.unwrap();
+    super::sender::ROSTER.enter(&one, "node2").await.unwrap();
     let first = async {
         site.serve(&one, &["crm", "wall"], 1_795).await;
         sleep(Duration::from_secs(10)).await;

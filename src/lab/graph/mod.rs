@@ -3,8 +3,6 @@
 //! It is written from Microsoft's documents, and shares no code with the gateway's client. It was never compared with
 //! a real tenant.
 
-mod registration;
-mod requests;
 mod server;
 pub mod tenant;
 
@@ -19,10 +17,9 @@ use parking_lot::Mutex;
 use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
 
-use self::registration::{CLIENT_ID, Registration, SECRET, TENANT};
 use self::server::Cloud;
 pub use self::tenant::Counts;
-use self::tenant::Person;
+use self::tenant::{CLIENT_ID, Person, Registration, SECRET, TENANT};
 use super::random::Rng;
 
 /// It stops listening when it is dropped.

@@ -13,7 +13,6 @@ mod server;
 mod sessions;
 mod site;
 mod statuses;
-mod users;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;

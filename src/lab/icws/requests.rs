@@ -1,8 +1,9 @@
 //! Log-in, sessions, stations, licences, subscriptions and statuses.
 
 use std::net::SocketAddr;
+use std::sync::Arc;
 
-use hyper::header::{ACCEPT_LANGUAGE, CONTENT_LENGTH, COOKIE, HOST, HeaderMap};
+use hyper::header::{ACCEPT_LANGUAGE, CONTENT_LENGTH, COOKIE, HOST, HeaderMap, RANGE};
 use hyper::{Method, Uri};
 use lyncpin_proto::csta::Service;
 use percent_encoding::percent_decode_str;
@@ -10,7 +11,8 @@ use serde_json::{Value, json};
 use tokio::time::Instant;
 
 use super::sessions::{Queue, Session};
-use super::{Centre, State, statuses, users};
+use super::{Centre, State, statuses};
+use crate::pbx::SharedPbx;
 
 const LICENCE_AVAILABLE: u64 = 2;
 const LICENCE_NOT_ASSIGNED: u64 = 3;
@@ -137,7 +139,7 @@ impl Centre {
                 session.follows_status_list = true;
                 done()
             }
-            ("GET", ["configuration", "users"]) => users::users_page(&self.0.pbx, request),
+            ("GET", ["configuration", "users"]) => users_page(&self.0.pbx, request),
             ("GET", ["status", "status-messages"]) => Ok(Answer::new(200, statuses::list(&state.status_texts))),
             (method, ["status", "user-statuses", user]) => self.status(&mut state, &id, method, user, request),
             ("POST", ["interactions", rest @ ..]) | ("PUT", ["interactions", rest @ ..]) => {
@@ -321,4 +323,33 @@ fn subscribe(session: &mut Session, method: &str, name: &str, request: &ApiReque
     let names = names.filter_map(Value::as_str).map(str::to_owned).collect();
     session.queues.insert(name.to_owned(), Queue { user: user.to_owned(), names, sent: None, fault: None });
     done()
+}
+
+// The list of all users, page by page. Each phone has one.
+
+/// Users in one answer, as in a real contact centre.
+const PAGE_MAX: usize = 200;
+
+pub fn users_page(pbx: &SharedPbx, request: &ApiRequest) -> Answered {
+    let wrong = |member: &str| Answer::refused(400, "error.request.invalidParameter", member);
+    let query = request.uri.query().unwrap_or_default();
+    if !query.split('&').any(|parameter| parameter == "select=extension") {
+        return Err(wrong("select"));
+    }
+    let range = request.header(RANGE.as_str());
+    let (first, last): (usize, usize) = match range.strip_prefix("items=").and_then(|range| range.split_once('-')) {
+        Some((first, last)) => (first.parse().map_err(|_| wrong("Range"))?, last.parse().map_err(|_| wrong("Range"))?),
+        None if range.is_empty() => (0, PAGE_MAX - 1),
+        None => return Err(wrong("Range")),
+    };
+    let (extensions, total) = pbx.extensions(first, PAGE_MAX.min(last.saturating_add(1).saturating_sub(first)));
+    let user = |extension: &Arc<str>| {
+        json!({
+            "configurationId": {"id": extension, "displayName": format!("Agent {extension}")},
+            "extension": extension,
+        })
+    };
+    let items: Vec<Value> = extensions.iter().map(user).collect();
+    let range = format!("items {first}-{}/{total}", (first + items.len()).saturating_sub(1));
+    Ok(Answer { range: Some(range), ..Answer::new(200, json!({"items": items})) })
 }

@@ -2,38 +2,33 @@
 //!
 //! On a busy machine any request may fail. So a sign-in or a first call is repeated until it succeeds.
 
-mod control;
 mod load;
-mod member;
-mod traffic;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use clap::Args;
 use futures_util::future::join_all;
 use futures_util::{StreamExt, stream};
-use lyncpin_node::client::{FrontEnd, FrontEndOptions, Phase, RccUser, SignInError};
+use lyncpin_node::client::{Direction, FlowId, FrontEnd, FrontEndOptions, Phase, RccUser, SignInError, Tap};
 use lyncpin_node::runtime::spawn_task;
-use serde::Serialize;
+use lyncpin_proto::sip::Message;
+use serde::{Deserialize, Serialize};
 use tokio::net::TcpListener;
 use tokio::sync::Mutex;
 
-pub use self::control::{Answer, CommandResult, LoadGeneratorStatus, LoadMix, LoadResults, Request, RollCall};
-use self::load::Load;
 pub use self::load::name_of;
-use self::member::Member;
-pub use self::traffic::Counted;
-use self::traffic::TrafficCounter;
+use self::load::{Load, Member};
 use super::accounts::{account, phone_of};
 use super::pbx_control::PbxControl;
 use super::views::{PhoneCalls, by_phone, difference};
 use super::workload::{CallFailure, blind_times_ms};
 use super::{balancer, lines};
+use crate::workload::RequestCounts;
 
 /// Limit of concurrent sign-ins, refreshes and calls.
 const OPEN_MAX: usize = 512;
@@ -333,5 +328,143 @@ impl LoadGenerator {
             }
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
+    }
+}
+
+// Requests and answers of the workload's control port: one JSON object per line.
+
+/// A command or a query on the control port.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(tag = "op", rename_all = "snake_case", deny_unknown_fields)]
+pub enum Request {
+    /// Answered by [`LoadGeneratorStatus`].
+    Status,
+    /// Starts the load. Some users send one request after the other; others, who have no call, give commands.
+    /// Answered by [`LoadMix`].
+    Work(LoadMix),
+    /// During the load, and after this delay, calls idle users who take no part in it. Answered by the time until each
+    /// has seen the call, in ms.
+    RingIdle { after_ms: u64 },
+    /// Stops the load. Each user first waits for its open answer, or for the time-out. Answered by [`LoadResults`].
+    Rest,
+    /// A request in each dialog, then a refresh of it. Answered by [`RollCall`].
+    RollCall,
+    /// Users who still see other calls than the PBX has after this time. Answered by a text for each.
+    WrongViews { within_ms: u64 },
+}
+
+/// The answer to every request. `Err`: the request cannot be executed now.
+pub type Answer<T> = Result<T, String>;
+
+/// The progress of the sign-ins, and the counters of the traffic.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct LoadGeneratorStatus {
+    pub signed_in: usize,
+    /// All have signed in, and their calls are placed.
+    pub is_open: bool,
+    /// Until then, the last failure of a sign-in or a call. It is repeated.
+    pub failed: Option<String>,
+    pub wire: Counted,
+}
+
+/// The number of users for each task: at most half of all users each.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub struct LoadMix {
+    pub asking: usize,
+    pub working: usize,
+    /// Pause between a user's requests, or commands.
+    pub pause_ms: u64,
+    /// Below 10,000 and unique within a run, because it is a part of the dialled numbers, which identify commands.
+    pub round: u32,
+}
+
+/// The requests that the users have sent, and their results.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct LoadResults {
+    /// One entry for each user who sent requests.
+    pub asked: Vec<RequestCounts>,
+    /// Each command by its name, with the result that its user got.
+    #[serde(rename = "told")]
+    pub results: Vec<(String, CommandResult)>,
+}
+
+/// The result of a command, with the text of a refusal.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum CommandResult {
+    Done,
+    Refused(String),
+    Unknown,
+}
+
+/// The result of checking that every user still has a session.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct RollCall {
+    /// Time until a request in every dialog was answered. All were sent at once.
+    pub answered_ms: u64,
+    /// Users who have not kept the dialog and monitor of their sign-in, with the reason.
+    pub lost: Vec<String>,
+}
+
+// Counts messages on the users' connections that show a lost dialog.
+
+#[derive(Debug, Default)]
+pub struct TrafficCounter {
+    sign_ins: AtomicUsize,
+    re_invites: AtomicUsize,
+    denials: AtomicUsize,
+}
+
+/// The counters so far.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Counted {
+    /// INVITEs that ask for a new dialog.
+    pub sign_ins: usize,
+    pub re_invites: usize,
+    /// Responses with status 481, in either direction.
+    pub denials: usize,
+}
+
+impl TrafficCounter {
+    pub fn counts(&self) -> Counted {
+        let read = |count: &AtomicUsize| count.load(Ordering::Relaxed);
+        Counted { sign_ins: read(&self.sign_ins), re_invites: read(&self.re_invites), denials: read(&self.denials) }
+    }
+}
+
+impl Tap for TrafficCounter {
+    fn saw(&self, _: Direction, _: FlowId, message: &Message) {
+        let is_in_dialog = || message.headers.get("To").is_some_and(|to| to.contains(";tag="));
+        let count = match (message.method(), message.status()) {
+            (Some("INVITE"), _) if is_in_dialog() => &self.re_invites,
+            (Some("INVITE"), _) => &self.sign_ins,
+            (_, Some(481)) => &self.denials,
+            _ => return,
+        };
+        count.fetch_add(1, Ordering::Relaxed);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn invites_and_denials_are_distinguished() {
+        let wire = TrafficCounter::default();
+        let request = |method: &str, to: &str| {
+            let mut message = Message::request(method, "sip:rccgw@localhost");
+            message.headers.push("To", to);
+            message
+        };
+        for message in [
+            request("INVITE", "<sip:rccgw@localhost>"),
+            request("INVITE", "<sip:rccgw@localhost>;tag=1"),
+            request("INFO", "<sip:rccgw@localhost>;tag=1"),
+            Message::response(481, "Call/Transaction Does Not Exist"),
+            Message::response(200, "OK"),
+        ] {
+            wire.saw(Direction::Out, FlowId(1), &message);
+        }
+        assert_eq!(wire.counts(), Counted { sign_ins: 1, re_invites: 1, denials: 1 });
     }
 }

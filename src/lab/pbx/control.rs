@@ -3,9 +3,9 @@
 use lyncpin_proto::csta::{Failure, LocalState};
 use serde::{Deserialize, Serialize};
 
-use super::fault::Faults;
 use super::habits::Habits;
 use super::history::HistoryPage;
+use super::server::Faults;
 use super::switch::Stats;
 use crate::lines::LINE_BYTES_MAX;
 

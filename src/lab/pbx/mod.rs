@@ -11,19 +11,15 @@ mod calling;
 #[cfg(test)]
 mod check;
 mod control;
-mod device;
 mod documents;
-mod fault;
 mod flow;
 pub mod front_desk;
 mod habits;
 mod history;
 mod joining;
 mod model;
-mod number;
 mod options;
 mod reporting;
-mod request_limit;
 mod requests;
 mod routing;
 mod serve;
@@ -34,23 +30,19 @@ mod shared;
 mod switch;
 mod talking;
 #[cfg(test)]
-mod view;
-
-#[cfg(test)]
 mod tests;
+#[cfg(test)]
+mod view;
 #[cfg(test)]
 mod walk;
 
-pub use call::{Call, Connection, Party, PartyKind};
+pub use call::{Call, Connection, Device, Forward, Party, PartyKind};
 pub use control::{CallSeen, LinkSeen, PAGE_MAX, PartySeen, Reply, Request, RequestError, StatusSeen, stop_server};
-pub use device::{Device, Forward};
-pub use fault::Faults;
 pub use history::{Did, Entry, HistoryPage, Occurrence, SessionChange};
 pub use model::{AddDevicesError, Applied, Due, Later, Model, ModelOptions, OutsideDoes, OutsideRule};
-pub use number::{NumberPlan, PlanRule};
 pub use options::{DeviceRange, LinkOptions, PbxOptions, Sessions, Snapshots, Unknown};
-pub use request_limit::RequestLimit;
-pub use server::{PbxLab, StartError, limit_requests};
+pub use routing::{NumberPlan, PlanRule};
+pub use server::{Faults, PbxLab, RequestLimit, StartError, limit_requests};
 pub use settings::features;
 pub use shared::SharedPbx;
 pub use switch::Stats;

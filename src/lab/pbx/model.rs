@@ -6,10 +6,9 @@ use std::sync::Arc;
 use lyncpin_proto::csta::{ConnectionId, EventBody, Failure, LocalState, Outcome, Service};
 use serde::{Deserialize, Serialize};
 
-use super::call::{Call, Connection};
-use super::device::Device;
+use super::call::{Call, Connection, Device};
 use super::front_desk::Desk;
-use super::number::{self, NumberPlan};
+use super::routing::{self, NumberPlan};
 
 /// Behaviour and limits of the PBX. A number that is not a device is outside.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -207,11 +206,11 @@ impl Model {
         if let Some((name, _)) = self.devices.get_key_value(text) {
             return Some(name.clone());
         }
-        let extension = number::extension_parameter(text).and_then(|extension| self.devices.get_key_value(extension));
+        let extension = routing::extension_parameter(text).and_then(|extension| self.devices.get_key_value(extension));
         if let Some((name, _)) = extension {
             return Some(name.clone());
         }
-        let bare = number::bare_number(text)?;
+        let bare = routing::bare_number(text)?;
         if let Some((name, _)) = self.devices.get_key_value(bare.as_str()) {
             return Some(name.clone());
         }

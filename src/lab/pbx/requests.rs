@@ -3,13 +3,14 @@
 use lyncpin_cti::csta::frame;
 use lyncpin_proto::csta::{ConnectionId, LocalState, Outcome, Service};
 
+use super::call::PartyKind;
 use super::control::{CallSeen, LinkSeen, PAGE_MAX, PartySeen, Reply, Request, RequestError};
-use super::fault::Faults;
+use super::documents;
 use super::history::{Did, Occurrence};
 use super::model::Applied;
 use super::reporting::Reporting;
+use super::server::Faults;
 use super::switch::{FlowState, Switch};
-use super::{call::PartyKind, documents};
 
 const SYSTEM_STATUS: [&str; 9] = [
     "disabled",

@@ -8,14 +8,14 @@ use std::time::Duration;
 use lyncpin_node::runtime::spawn_task;
 use lyncpin_proto::csta::Outcome;
 use parking_lot::Mutex;
+use serde::{Deserialize, Serialize};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Notify, watch};
 use tokio::task::{JoinHandle, JoinSet};
-use tokio::time::{sleep, sleep_until};
+use tokio::time::{Instant, sleep, sleep_until};
 
 use super::actions::Action;
 use super::control::{self, Reply, Request, RequestError};
-use super::fault::Faults;
 use super::flow::{self, Shared, lock};
 use super::model::{AddDevicesError, Model};
 use super::options::PbxOptions;
@@ -336,4 +336,107 @@ async fn answer(control_port: ControlPort, line: Option<Vec<u8>>) -> Vec<u8> {
         Err(error) => Reply::Error { error },
     };
     control::write(&reply)
+}
+
+/// The active faults of one link. Freezing and refusing also concern sleeping tasks, which are notified separately.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Faults {
+    /// New connections are refused, because the port is closed.
+    pub refuses: bool,
+    /// Nothing is read or written. Connections stay open, and the kernel continues to accept new ones.
+    pub frozen: bool,
+    /// Delay of answers. Events behind them wait, too.
+    pub answer_delay_ms: u64,
+    /// Every n-th answer is dropped; 0: none.
+    pub drop_answer_every: u64,
+    pub answers_twice: bool,
+    /// The status in the answer to RequestSystemStatus; `normal` without a fault.
+    pub system_status: String,
+    #[serde(skip)]
+    answers: u64,
+}
+
+impl Default for Faults {
+    fn default() -> Self {
+        Self {
+            refuses: false,
+            frozen: false,
+            answer_delay_ms: 0,
+            drop_answer_every: 0,
+            answers_twice: false,
+            system_status: "normal".to_owned(),
+            answers: 0,
+        }
+    }
+}
+
+impl Faults {
+    /// How many times to send the next answer.
+    pub(crate) fn copies_of_next_answer(&mut self) -> usize {
+        self.answers += 1;
+        if self.drop_answer_every > 0 && self.answers.is_multiple_of(self.drop_answer_every) {
+            return 0;
+        }
+        1 + usize::from(self.answers_twice)
+    }
+
+    /// Counts from now: the `every`-th answer from here is the first to be dropped.
+    pub(crate) fn drop_every(&mut self, every: u64) {
+        self.drop_answer_every = every;
+        self.answers = 0;
+    }
+
+    pub(crate) fn answer_delay(&self) -> Option<Duration> {
+        (self.answer_delay_ms > 0).then(|| Duration::from_millis(self.answer_delay_ms))
+    }
+}
+
+// A limit of requests a second, as a real phone system has. Requests are served in order of arrival, at even intervals,
+// for all connections together. Idle time is not saved for a burst. Answers and events do not count.
+
+/// Gives each request the time at which it is served. The default has no limit.
+#[derive(Debug, Default)]
+pub struct RequestLimit {
+    interval: Duration,
+    /// The earliest time for the next request.
+    free_at: Option<Instant>,
+}
+
+impl RequestLimit {
+    /// 0 removes the limit. Requests that wait already keep their times.
+    pub fn set(&mut self, requests_per_s: u32) {
+        self.interval = Duration::from_secs(1).checked_div(requests_per_s).unwrap_or_default();
+    }
+
+    /// Returns the time for a request that arrives now.
+    pub fn reserve(&mut self, now: Instant) -> Instant {
+        let at = self.free_at.unwrap_or(now).max(now);
+        self.free_at = Some(at + self.interval);
+        at
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn requests_are_spaced_evenly_and_idle_time_is_not_saved() {
+        let (began, mut limit) = (Instant::now(), RequestLimit::default());
+        for (requests_per_s, arrives_ms, served_ms) in [
+            (0, 0, 0),
+            (200, 0, 0),
+            (200, 0, 5),
+            (200, 1, 10),
+            (200, 900, 900),
+            (200, 900, 905),
+            (0, 900, 910),
+            (0, 900, 910),
+            (0, 911, 911),
+        ] {
+            limit.set(requests_per_s);
+            let at = limit.reserve(began + Duration::from_millis(arrives_ms));
+            assert_eq!(at - began, Duration::from_millis(served_ms));
+        }
+    }
 }

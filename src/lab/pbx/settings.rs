@@ -5,7 +5,7 @@ use lyncpin_proto::csta::{
     Service,
 };
 
-use super::device::Forward;
+use super::call::Forward;
 use super::model::{Emitted, Model, operation};
 
 impl Model {

@@ -6,8 +6,7 @@ use std::sync::Arc;
 use lyncpin_proto::csta::{Outcome, Service};
 use tokio::sync::watch;
 
-use super::call::Call;
-use super::device::Device;
+use super::call::{Call, Device};
 use super::flow::{Shared, lock};
 use super::history::{Did, Occurrence};
 use super::switch::Switch;

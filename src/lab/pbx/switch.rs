@@ -13,14 +13,13 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::{Notify, mpsc, watch};
 use tokio::time::Instant;
 
-use super::fault::Faults;
 use super::habits::Habits;
 use super::history::{History, Occurrence, SessionChange};
 use super::model::{Applied, Due, Model};
 use super::options::{PbxOptions, Sessions};
 use super::reporting::Reporting;
-use super::request_limit::RequestLimit;
 use super::serve::Waiting;
+use super::server::{Faults, RequestLimit};
 use super::session::{Dialect, Session};
 
 /// A frame to send. A fault may delay it until `not_before`.

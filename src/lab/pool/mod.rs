@@ -4,10 +4,6 @@
 //! registered, a wrong version, the same key twice and a body of the wrong type. Of several servers, only a person's home
 //! server registers them. Standard clients can sign in, because no password is requested.
 
-mod aggregation;
-mod front_ends;
-mod instance;
-mod mishaps;
 mod model;
 mod own_clients;
 mod registrar;
@@ -15,21 +11,22 @@ mod requests;
 mod server;
 mod subscriptions;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
-use std::sync::atomic::AtomicU64;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
 
 use bytes::Bytes;
 use lyncpin_node::runtime::spawn_task;
 use lyncpin_node::transport::{ListenOptions, Listener, Network, TlsEngine};
 use lyncpin_proto::lync_presence::LyncPresence;
+use lyncpin_proto::lync_presence::document::{Fault, Publication, WRONG_VERSION, WrongVersion};
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;
 
-use self::front_ends::FrontEnd;
 pub use self::own_clients::ClientAction;
 use self::requests::Inside;
 
@@ -211,5 +208,107 @@ impl PoolLab {
     /// How many requests of a method got this status.
     pub fn answers(&self, method: &str, status: u16) -> u64 {
         self.inside().answers.get(&format!("{method} {status}")).copied().unwrap_or(0)
+    }
+}
+
+/// The front ends of a pool. Each person has one home server, and the others redirect to it.
+#[derive(Default)]
+struct FrontEnds {
+    pub all: Vec<FrontEnd>,
+    pub is_secure: bool,
+    /// Home servers that a test has chosen, by address in lower case.
+    pub homes: BTreeMap<String, usize>,
+    /// The Contact of a redirect that a test has chosen, by server and person.
+    pub redirects: BTreeMap<(usize, String), String>,
+}
+
+struct FrontEnd {
+    /// Its name in redirects.
+    pub host: String,
+    pub port: u16,
+    pub is_down: bool,
+    /// Connections that it has accepted.
+    pub connections: u64,
+}
+
+impl FrontEnds {
+    /// The Contact of the 301 with which this server answers the person's REGISTER. `None`: it registers them.
+    pub fn redirect(&self, server: usize, person: &str) -> Option<String> {
+        if let Some(contact) = self.redirects.get(&(server, person.to_owned())) {
+            return Some(contact.clone());
+        }
+        let FrontEnd { host, port, .. } = &self.all[self.home_of(person).filter(|home| *home != server)?];
+        Some(format!("<sip:{host}:{port};transport={}>", if self.is_secure { "TLS" } else { "TCP" }))
+    }
+
+    /// While a person's server is down, the next one takes them over.
+    fn home_of(&self, person: &str) -> Option<usize> {
+        let first = self.homes.get(person).copied().unwrap_or_else(|| person.bytes().map(usize::from).sum());
+        (0..self.all.len()).map(|step| (first + step) % self.all.len()).find(|at| !self.all[*at].is_down)
+    }
+}
+
+/// The ways in which a test makes the pool slow, silent or unwilling.
+#[derive(Default)]
+struct Mishaps {
+    /// The status of the next requests, and how many get it, by method and person.
+    refusals: BTreeMap<(String, String), (u16, u32)>,
+    /// People whose publications are always too late.
+    contested: BTreeSet<String>,
+    /// Each request waits this long.
+    pub delay: Duration,
+    /// Connections up to this number carry nothing, and stay open.
+    pub silent_flows: u64,
+    pub accepts_any_instance: bool,
+}
+
+impl Mishaps {
+    pub fn refusal(&mut self, method: &str, person: &str) -> Option<u16> {
+        let (status, left) = self.refusals.get_mut(&(method.to_owned(), person.to_owned()))?;
+        *left = left.checked_sub(1)?;
+        Some(*status)
+    }
+
+    /// The fault of a contested person's publications: each has a newer version already.
+    pub fn conflict(&self, person: &str, all: &[Publication]) -> Option<Fault> {
+        let newer = |(publication, index): (&Publication, u32)| WrongVersion {
+            index,
+            sent: publication.version,
+            current: publication.version.saturating_add(1),
+        };
+        let fault = || Fault { code: WRONG_VERSION.to_owned(), versions: all.iter().zip(1..).map(newer).collect() };
+        self.contested.contains(person).then(fault)
+    }
+}
+
+impl PoolLab {
+    /// The person's next `count` requests with this method get this status.
+    pub fn refuse(&self, method: &str, person: &str, status: u16, count: u32) {
+        self.inside().mishaps.refusals.insert((method.to_owned(), person.to_ascii_lowercase()), (status, count));
+    }
+
+    /// Whether each publication of the person gets 409 with a newer version.
+    pub fn set_contested(&self, person: &str, is_contested: bool) {
+        let (person, contested) = (person.to_ascii_lowercase(), &mut self.inside().mishaps.contested);
+        match is_contested {
+            true => contested.insert(person),
+            false => contested.remove(&person),
+        };
+    }
+
+    /// Each request takes this long. A connection's requests are served one at a time.
+    pub fn set_delay(&self, delay: Duration) {
+        self.inside().mishaps.delay = delay;
+    }
+
+    /// The present connections stay open and carry nothing more, as behind a firewall that has lost its state. New ones
+    /// work.
+    pub fn silence_connections(&self) {
+        self.inside().mishaps.silent_flows = self.shared.0.opened.load(Ordering::Relaxed);
+    }
+
+    /// Skips the check of `+sip.instance`.
+    pub fn accept_any_instance(&self) {
+        self.inside().mishaps.accepts_any_instance = true;
     }
 }

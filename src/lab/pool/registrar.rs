@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use lyncpin_proto::lync_presence::document::{PRESENCE, ROAMING_SELF};
 use lyncpin_proto::sip::Message;
+use ring::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
 use tokio::time::Instant;
 
-use super::instance;
 use super::requests::{Caller, Endpoint, Inside, Outgoing, ROAMING_CONTACTS};
 
 impl Inside {
@@ -30,7 +30,7 @@ impl Inside {
         if !contact.contains("+sip.instance=\"<urn:uuid:") || request.headers.get("Event") != Some("registration") {
             return self.refuse(request, 400, "the registration has no instance or no event");
         }
-        if !self.mishaps.accepts_any_instance && !instance::instance_follows_from(&contact, &caller.endpoint) {
+        if !self.mishaps.accepts_any_instance && !instance_follows_from(&contact, &caller.endpoint) {
             return self.refuse(request, 400, "the instance does not follow from the epid");
         }
         let expires = request.headers.get("Expires").and_then(|seconds| seconds.trim().parse().ok());
@@ -87,4 +87,29 @@ impl Inside {
         }
         ended.iter().flat_map(|(person, endpoint)| self.sign_out(person, endpoint)).collect()
     }
+}
+
+// The check of an endpoint's two ids (MS-SIPRE §3.3.3.1, §3.3.5.2). It shares no code with the gateway's side.
+
+const NAMESPACE: u128 = 0xfcacfb03_8a73_46ef_91b1_e5ebeeaba4fe;
+
+/// Whether the UUID in `+sip.instance` of this Contact follows from the epid.
+pub(super) fn instance_follows_from(contact: &str, epid: &str) -> bool {
+    let text = contact.split_once("+sip.instance=\"<urn:uuid:").and_then(|(_, rest)| rest.split_once('>'));
+    let Some((text, _)) = text.filter(|(text, _)| text.split('-').map(str::len).eq([8, 4, 4, 4, 12])) else {
+        return false;
+    };
+    let Ok(instance) = u128::from_str_radix(&text.replace('-', ""), 16) else { return false };
+    let name = [&as_windows_stores(NAMESPACE), epid.as_bytes()].concat();
+    let mut expected = digest(&SHA1_FOR_LEGACY_USE_ONLY, &name).as_ref().to_vec();
+    // Version and variant, at their places in that order of bytes.
+    expected[7] = (expected[7] & 0x0f) | 0x50;
+    expected[8] = (expected[8] & 0x3f) | 0x80;
+    as_windows_stores(instance) == expected[..16]
+}
+
+/// The first three fields of a GUID are little-endian.
+fn as_windows_stores(guid: u128) -> [u8; 16] {
+    let bytes = guid.to_be_bytes();
+    [3, 2, 1, 0, 5, 4, 7, 6, 8, 9, 10, 11, 12, 13, 14, 15].map(|at| bytes[at])
 }

@@ -11,10 +11,9 @@ use lyncpin_proto::lync_presence::document::{
 use lyncpin_proto::sip::{Message, reason_of};
 use tokio::time::Instant;
 
-use super::front_ends::FrontEnds;
-use super::mishaps::Mishaps;
 use super::model::{Changed, Published, Unpublished};
 use super::subscriptions::{Subscription, Topic};
+use super::{FrontEnds, Mishaps};
 
 pub(super) const ROAMING_CONTACTS: &str = "vnd-microsoft-roaming-contacts";
 const CONTACTS_TYPE: &str = "application/vnd-microsoft-roaming-contacts+xml";

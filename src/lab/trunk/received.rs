@@ -2,8 +2,7 @@
 
 use lyncpin_proto::sip::{Message, reason_of};
 
-use super::call::{Call, Phase};
-use super::media::Exchange;
+use super::call::{Call, Exchange, Phase};
 use super::{Answering, Inside, Shared};
 
 /// Parameters and headers of Lync that phone systems must not get.

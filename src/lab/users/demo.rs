@@ -12,8 +12,7 @@ use tokio::time::{Instant, sleep};
 
 use super::UsersError;
 use super::options::UsersOptions;
-use super::report::Report;
-use super::tally::{Tally, add, read};
+use super::report::{Report, Tally, add, read};
 use crate::workload::{Caller, Plan, Players};
 
 /// Prints time, arrow, message; one line each.

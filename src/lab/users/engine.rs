@@ -14,8 +14,7 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, MissedTickBehavior, interval, sleep, sleep_until, timeout};
 
 use super::options::{UsersOptions, fill};
-use super::report::Report;
-use super::tally::{Tally, add, read};
+use super::report::{Report, Tally, add, read};
 use crate::workload::{Caller, Plan, Players};
 
 /// Limit of concurrent sign-ins and sign-outs.

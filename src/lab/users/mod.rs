@@ -2,30 +2,28 @@
 
 mod demo;
 mod engine;
-mod history_file;
-mod meter;
 mod options;
-mod population;
 mod report;
-mod tally;
 #[cfg(test)]
 mod tests;
 
 use std::io;
 use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use engine::Engine;
-use history_file::HistoryFile;
-pub use history_file::HistoryFileError;
-use lyncpin_node::client::{History, Io, Secure, UserOptions};
+use lyncpin_node::client::{History, Io, Secure, StreamedHistory, UserOptions};
+use lyncpin_node::runtime::spawn_task;
 use lyncpin_node::transport::{RustlsEngine, TlsClient, TlsError, TlsFiles, TlsOptions};
 use lyncpin_proto::sip::Uri;
-pub use meter::Meter;
-pub use options::UsersOptions;
-pub use population::{PopulationError, USERS_MAX};
-pub use report::{Report, Timing};
+use tokio::fs::File;
+use tokio::io::{AsyncWriteExt, BufWriter};
 use tokio::net::TcpListener;
+use tokio::task::JoinHandle;
+
+use engine::Engine;
+pub use options::{PopulationError, USERS_MAX, UsersOptions};
+pub use report::{Meter, Report, Timing};
 
 /// The run could not begin, or its history is incomplete: exit status 2.
 #[derive(Debug, thiserror::Error)]
@@ -51,7 +49,7 @@ pub async fn run(options: UsersOptions) -> Result<Report, UsersError> {
     if options.demo {
         return demo::run(&options, demo_accounts(&options)?, secure).await;
     }
-    let population = population::population(&options)?;
+    let population = options::population(&options)?;
     let file = match &options.history {
         Some(path) => Some(HistoryFile::create(path).await?),
         None => None,
@@ -93,7 +91,7 @@ fn secure(options: &UsersOptions) -> Result<Option<Secure>, UsersError> {
 /// The first two of the users file, or Alice and Bob.
 fn demo_accounts(options: &UsersOptions) -> Result<Vec<UserOptions>, PopulationError> {
     if options.users_csv.is_some() {
-        return population::population(options);
+        return options::population(options);
     }
     let account = |user, line, epid: &str| {
         let mut account = UserOptions::new(user, line, options.server.as_str());
@@ -105,4 +103,52 @@ fn demo_accounts(options: &UsersOptions) -> Result<Vec<UserOptions>, PopulationE
         account("sip:alice@contoso.com", "tel:+14255550101;ext=5101", "bd23d94254"),
         account("sip:bob@contoso.com", "tel:+14255550102;ext=5102", "5c0e17aa90"),
     ])
+}
+
+// Writes a history to a file as JSON lines. A separate task does it, so no user waits for the disk.
+
+/// Limit of entries that wait for the disk. More are lost, and counted.
+const ENTRIES_MAX: usize = 65_536;
+
+#[derive(Debug, thiserror::Error)]
+#[error("{}: {why}", file.display())]
+pub struct HistoryFileError {
+    pub file: PathBuf,
+    pub why: std::io::Error,
+}
+
+struct HistoryFile {
+    pub history: Arc<StreamedHistory>,
+    writer: JoinHandle<std::io::Result<()>>,
+    path: PathBuf,
+}
+
+impl HistoryFile {
+    pub async fn create(path: &Path) -> Result<Self, HistoryFileError> {
+        let failed = |reason| HistoryFileError { file: path.to_owned(), why: reason };
+        let mut file = BufWriter::new(File::create(path).await.map_err(failed)?);
+        let (history, mut entries) = StreamedHistory::new(ENTRIES_MAX);
+        let writer = spawn_task(async move {
+            while let Some(entry) = entries.recv().await {
+                let mut line = serde_json::to_vec(&entry).map_err(std::io::Error::other)?;
+                line.push(b'\n');
+                file.write_all(&line).await?;
+                if entries.is_empty() {
+                    file.flush().await?;
+                }
+            }
+            file.flush().await
+        });
+        Ok(Self { history, writer, path: path.to_owned() })
+    }
+
+    /// Waits until the last line is written. All users and front ends that use the history must be dropped
+    /// before. Returns the number of lost entries.
+    pub async fn finish(self) -> Result<u64, HistoryFileError> {
+        let failed = |reason| HistoryFileError { file: self.path.clone(), why: reason };
+        let lost = self.history.lost();
+        drop(self.history);
+        self.writer.await.map_err(|gone| failed(std::io::Error::other(gone)))?.map_err(failed)?;
+        Ok(lost)
+    }
 }

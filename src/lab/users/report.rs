@@ -2,12 +2,15 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
 
-use lyncpin_node::client::{FrontEnd, RccUser, Violation};
+use hdrhistogram::Histogram;
+use lyncpin_node::client::{FrontEnd, RccUser, Reply, Unanswered, Violation};
+use parking_lot::Mutex;
 use serde::Serialize;
 
-use super::meter::Meter;
-use super::tally::{Tally, read};
+use crate::workload::{Results, Step};
 
 /// All durations in microseconds.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
@@ -169,4 +172,153 @@ impl fmt::Display for Report {
 
 fn format_ms(us: u64) -> String {
     format!("{}.{:02} ms", us / 1000, us % 1000 / 10)
+}
+
+/// Longer durations count as this.
+const LONGEST_US: u64 = 24 * 3_600 * 1_000_000;
+const SIGNIFICANT_DIGITS: u8 = 2;
+
+/// Written by many tasks at once.
+#[derive(Debug)]
+pub struct Meter(Mutex<Recorded>);
+
+#[derive(Debug)]
+struct Recorded {
+    histogram: Histogram<u64>,
+    /// Exact, unlike that of the histogram.
+    max_us: u64,
+}
+
+impl Default for Meter {
+    fn default() -> Self {
+        let histogram = Histogram::new_with_max(LONGEST_US, SIGNIFICANT_DIGITS).expect("the bounds are valid");
+        Self(Mutex::new(Recorded { histogram, max_us: 0 }))
+    }
+}
+
+impl Meter {
+    pub(crate) fn record(&self, took: Duration) {
+        let us = u64::try_from(took.as_micros()).unwrap_or(u64::MAX);
+        let mut recorded = self.0.lock();
+        recorded.histogram.saturating_record(us);
+        recorded.max_us = recorded.max_us.max(us);
+    }
+
+    pub(crate) fn count(&self) -> u64 {
+        self.0.lock().histogram.len()
+    }
+
+    pub(crate) fn max_us(&self) -> u64 {
+        self.0.lock().max_us
+    }
+
+    /// The value that `per_mille` of all are at or below, rounded up to its bucket's end; 0 when empty.
+    pub(crate) fn quantile_us(&self, per_mille: u64) -> u64 {
+        let recorded = self.0.lock();
+        recorded.histogram.value_at_quantile(per_mille as f64 / 1000.0).min(recorded.max_us)
+    }
+}
+
+/// Limit of failure kinds that are counted separately. All others share one counter.
+const KINDS_MAX: usize = 64;
+
+/// Written by many tasks at once.
+#[derive(Debug, Default)]
+pub(super) struct Tally {
+    pub sign_in: Meter,
+    pub service: Meter,
+    pub refresh: Meter,
+    pub ring: Meter,
+    pub ring_outside: Meter,
+    pub answer: Meter,
+    pub signed_in: AtomicU64,
+    pub calls: AtomicU64,
+    pub calls_ok: AtomicU64,
+    pub calls_skipped: AtomicU64,
+    /// Requests whose result is unknown.
+    pub unknown: AtomicU64,
+    /// Calls that a user still saw after they had ended.
+    pub ghosts: AtomicU64,
+    failures: Mutex<BTreeMap<String, u64>>,
+}
+
+impl Results for Tally {
+    fn answered(&self, _command: &'static str, _about: &str, answer: &Result<Reply, Unanswered>) {
+        match answer {
+            Ok(reply) => self.service.record(reply.took),
+            Err(error) if !error.is_definite() => add(&self.unknown),
+            Err(_) => {}
+        }
+    }
+
+    fn took(&self, step: Step, time: Duration) {
+        match step {
+            Step::Ring => &self.ring,
+            Step::RingOutside => &self.ring_outside,
+            Step::Answer => &self.answer,
+        }
+        .record(time);
+    }
+
+    fn left_over(&self) {
+        add(&self.ghosts);
+    }
+}
+
+impl Tally {
+    pub fn failed(&self, kind: impl Into<String>) {
+        let mut failures = self.failures.lock();
+        let kind = kind.into();
+        let kind =
+            if failures.len() >= KINDS_MAX && !failures.contains_key(&kind) { "others".to_owned() } else { kind };
+        *failures.entry(kind).or_default() += 1;
+    }
+
+    /// If no user has signed in, adds the reason why the connection failed. It explains more than each user's
+    /// own failure.
+    pub fn unconnected(&self, front_ends: &[FrontEnd]) {
+        if read(&self.signed_in) == 0
+            && let Some(reason) = front_ends.iter().find_map(FrontEnd::trouble)
+        {
+            self.failed(format!("connection: {reason}"));
+        }
+    }
+
+    pub fn failures(&self) -> BTreeMap<String, u64> {
+        self.failures.lock().clone()
+    }
+
+    pub fn failures_count(&self) -> u64 {
+        self.failures().values().sum()
+    }
+}
+
+pub(super) fn add(counter: &AtomicU64) {
+    counter.fetch_add(1, Ordering::Relaxed);
+}
+
+pub(super) fn read(counter: &AtomicU64) -> u64 {
+    counter.load(Ordering::Relaxed)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn quantiles_of_one_to_a_thousand_are_within_two_percent() {
+        let meter = Meter::default();
+        (1..=1000).for_each(|ms| meter.record(Duration::from_millis(ms)));
+        assert_eq!(meter.count(), 1000);
+        assert_eq!(meter.max_us(), 1_000_000);
+        for (per_mille, us) in [(500, 500_000), (900, 900_000), (990, 990_000)] {
+            let got = meter.quantile_us(per_mille);
+            assert!(got >= us && got <= us + us / 50, "{per_mille}: {got}");
+        }
+    }
+
+    #[test]
+    fn an_empty_meter_returns_zero() {
+        assert_eq!(Meter::default().quantile_us(990), 0);
+    }
 }

@@ -123,18 +123,18 @@ async fn users_come_from_a_file() {
     let folder = tempfile::tempdir().expect("a folder");
     let file = folder.path().join("users.csv");
     std::fs::write(&file, "sip,line,product\nsip:a@x,tel:+1,lcs2005\nb@x, tel:+2 ,\n").expect("written");
-    let found = population::population(&UsersOptions { users_csv: Some(file.clone()), ..options("") });
+    let found = super::options::population(&UsersOptions { users_csv: Some(file.clone()), ..options("") });
     let found = found.expect("two users");
     assert_eq!((found[0].user.as_str(), found[1].line.as_str()), ("sip:a@x", "tel:+2"));
     assert_eq!(found[1].user, "sip:b@x");
     assert_eq!(found[0].product, lyncpin_node::client::Product::Lcs2005);
     std::fs::write(&file, b"sip,line\nj\xf6rg@x,tel:+1\n").expect("written");
     let read =
-        |encoding| population::population(&UsersOptions { users_csv: Some(file.clone()), encoding, ..options("") });
+        |encoding| super::options::population(&UsersOptions { users_csv: Some(file.clone()), encoding, ..options("") });
     assert!(read(None).expect_err("a code page").to_string().contains("line 2 is not valid UTF-8"));
     assert_eq!(read("windows-1252".parse().ok()).expect("one user")[0].user, "sip:jörg@x");
     std::fs::write(&file, "user\nsip:a@x\n").expect("written");
-    let wrong = population::population(&UsersOptions { users_csv: Some(file), ..options("") });
+    let wrong = super::options::population(&UsersOptions { users_csv: Some(file), ..options("") });
     assert!(wrong.expect_err("no line").to_string().contains("users.csv: "));
 }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 use lyncpin_node::client::{CallView, Phase, RccUser, Reply, Unanswered};
 use tokio::time::Instant;
 
-use super::results::{Results, Step};
+use super::{Results, Step};
 
 /// A step of a call that went wrong.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

@@ -9,10 +9,9 @@ use lyncpin_proto::csta::Service;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
-use super::ask::send_request;
 use super::caller::{Caller, talk};
-use super::results::Results;
-use super::shift::Shift;
+use super::interruptions::send_request;
+use super::{Results, Shift};
 use crate::accounts::phone_of;
 use crate::pbx_control::PbxControl;
 use crate::random::Rng;

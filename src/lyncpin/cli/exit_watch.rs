@@ -14,7 +14,7 @@ use std::time::Duration;
 use clap::Args;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_node::store::cluster_node::ClusterNode;
-use lyncpin_node::store::cluster_node::exit_watch::ExitNotice;
+use lyncpin_node::store::cluster_node::health::ExitNotice;
 use tracing::debug;
 
 use super::signals::Signals;

@@ -11,7 +11,7 @@ use lyncpin_lab::pbx::{DeviceRange, LinkOptions, PbxLab, PbxOptions, Sessions};
 use lyncpin_lab::pool::{PoolLab, PoolOptions};
 use lyncpin_lab::users::{self, UsersOptions};
 use lyncpin_proto::config::{Host, Invalid};
-use lyncpin_proto::text::plural::counted;
+use lyncpin_proto::text::counted;
 
 use super::serve::chain;
 

@@ -7,7 +7,6 @@ mod check_config;
 mod check_directory;
 mod check_phones;
 mod check_teams;
-mod completions;
 mod contacts;
 mod ctl;
 mod dial_plan;

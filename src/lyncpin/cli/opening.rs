@@ -7,7 +7,7 @@ use std::sync::Arc;
 use lyncpin_admin::{AdminServer, StartError, create_token_file};
 use lyncpin_proto::config::{Admin, Config, LastGood, SecretSource};
 use lyncpin_site::phone_page::server::serve_phone_page;
-use lyncpin_site::setup::join_listener::serve_joins;
+use lyncpin_site::setup::admission::serve_joins;
 use tracing::{error, info, warn};
 
 use super::ctl::escaped;

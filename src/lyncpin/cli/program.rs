@@ -8,11 +8,12 @@ use std::io::{self, Write};
 use std::process::ExitCode;
 
 use clap::error::{ContextKind, ContextValue};
-use clap::{CommandFactory, Parser, Subcommand};
+use clap::{Args, CommandFactory, Parser, Subcommand};
+use clap_complete::Shell;
 
 use super::{
-    certs, check_config, check_directory, check_phones, check_teams, completions, contacts, ctl, dial_plan,
-    end_at_once, exit_watch, keep_address, lab, link, reference, serve, setup, up, users, witness,
+    certs, check_config, check_directory, check_phones, check_teams, contacts, ctl, dial_plan, end_at_once, exit_watch,
+    keep_address, lab, link, reference, serve, setup, up, users, witness,
 };
 
 /// Control the desk phones of a PBX from Lync or a browser. Users stay signed in during a failover.
@@ -89,7 +90,7 @@ pub(crate) enum Command {
     #[command(subcommand)]
     Lab(lab::Lab),
     /// Print a completion script for a shell.
-    Completions(completions::Completions),
+    Completions(Completions),
     /// Only `serve` starts it.
     #[command(hide = true)]
     ExitWatch(exit_watch::ExitWatch),
@@ -158,6 +159,22 @@ fn with_whole_command(mut error: clap::Error) -> clap::Error {
         error.insert(ContextKind::SuggestedSubcommand, whole);
     }
     error
+}
+
+/// The arguments of `lyncpin completions`.
+#[derive(Debug, Args)]
+pub struct Completions {
+    /// The shell.
+    pub shell: Shell,
+}
+
+impl Completions {
+    pub fn run(&self, out: &mut impl Write) -> io::Result<ExitCode> {
+        let mut script = Vec::new();
+        clap_complete::generate(self.shell, &mut Program::command(), "lyncpin", &mut script);
+        out.write_all(&script)?;
+        Ok(ExitCode::SUCCESS)
+    }
 }
 
 #[cfg(test)]
@@ -229,5 +246,12 @@ mod tests {
         assert!(parsed("lyncpin check-config").is_ok());
         assert!(parsed("lyncpin lab directory --count 3").is_ok());
         assert!(parsed("lyncpin lab directory --count 200001").is_err());
+    }
+
+    #[test]
+    fn a_script_names_the_commands() {
+        let mut script = Vec::new();
+        assert_eq!(Completions { shell: Shell::Bash }.run(&mut script).expect("written"), ExitCode::SUCCESS);
+        assert!(String::from_utf8_lossy(&script).contains("check-config"));
     }
 }

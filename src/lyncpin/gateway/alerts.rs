@@ -10,7 +10,7 @@ use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_node::transport::{CertificateFacts, ClientPurpose, KeptEngine};
 use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::config::Diagnostic;
-use lyncpin_proto::text::plural::counted;
+use lyncpin_proto::text::counted;
 use parking_lot::Mutex;
 
 use super::file_checks::unanswered_alert;

@@ -3,7 +3,7 @@
 use std::any::{Any, TypeId};
 use std::sync::Arc;
 
-use lyncpin_admin::auth::read_tokens::ReadTokens;
+use lyncpin_admin::auth::token::ReadTokens;
 use lyncpin_admin::feature::{Context, Feature};
 use lyncpin_integrations::mail::Mail;
 use lyncpin_integrations::teams::Teams;

@@ -9,7 +9,7 @@ use lyncpin_node::logging;
 use lyncpin_node::runtime::{polls, run_blocking};
 use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::config::{Config, files};
-use lyncpin_proto::text::plural::listed;
+use lyncpin_proto::text::listed;
 
 use super::backend::store_alerts::full_disk;
 use super::history;

@@ -3,11 +3,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_admin::feature::listen::certificates_child;
+use lyncpin_admin::feature::tls::certificates_child;
 use lyncpin_cti as cti;
 use lyncpin_node::actor::failover::handover;
 use lyncpin_node::actor::link::LinkActor;
-use lyncpin_node::actor::link::connector::{LinkConnector, link_password};
+use lyncpin_node::actor::link::connection::{LinkConnector, link_password};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::node::gates::QueuedCommands;
 use lyncpin_node::supervision::child::{Exit, StopSignal};

@@ -5,37 +5,32 @@
 
 mod alerts;
 pub mod api;
-mod backend;
+pub mod backend;
 mod features;
 pub(crate) mod file_checks;
 mod history;
 mod links;
 mod listeners;
 mod membership;
-mod options;
 mod pages;
 mod restarts;
 mod stopping;
-mod takeover;
 #[cfg(test)]
 mod tests;
 
 use std::net::SocketAddr;
-use std::sync::Arc;
-use std::sync::Weak;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use futures_util::future::{OptionFuture, select_all};
-use lyncpin_admin::feature::certificates::Certificates;
-use lyncpin_admin::feature::listen::{certificates_child, listen};
+pub use lyncpin_admin::feature::StartError;
 pub use lyncpin_admin::feature::rules::session_config;
-pub use lyncpin_admin::feature::start_error::StartError;
-use lyncpin_admin::feature::tls::Engines;
 pub use lyncpin_admin::feature::tls::check_certificates;
+use lyncpin_admin::feature::tls::{Certificates, Engines, certificates_child, listen};
 use lyncpin_admin::feature::{Context, Feature};
 use lyncpin_cti::centre::CentreBoard;
 use lyncpin_node::actor::failover::takeover::{take_over, take_over_soon};
-pub use lyncpin_node::actor::link::connector::link_tls;
+pub use lyncpin_node::actor::link::connection::link_tls;
 use lyncpin_node::actor::node::links::Links;
 use lyncpin_node::actor::node::{Connect, Node};
 use lyncpin_node::actor::peers::{FeatureService, PeerReceiver};
@@ -45,11 +40,9 @@ pub use lyncpin_node::actor::worker_threads::block_on;
 use lyncpin_node::calls::{CallFeed, EventPerson};
 use lyncpin_node::clock::Clock;
 use lyncpin_node::runtime::spawn_local;
-use lyncpin_node::store::FencedStore;
-use lyncpin_node::store::peers::Peers;
+use lyncpin_node::store::{FencedStore, Peers};
 use lyncpin_node::supervision::child::StopSignal;
-use lyncpin_node::supervision::intensity::Intensity;
-use lyncpin_node::supervision::spec::ChildSpec;
+use lyncpin_node::supervision::spec::{ChildSpec, Intensity};
 use lyncpin_node::supervision::supervisor::{Ended, Strategy, Supervisor};
 use lyncpin_node::trace::Tap;
 use lyncpin_node::transport::{Accepted, Listener, Stream};
@@ -64,19 +57,17 @@ use tracing::error;
 
 pub(crate) use self::alerts::client_purpose_alert;
 use self::alerts::{MachineAlerts, address_book_alert};
-pub use self::backend::NodeBackend;
 use self::backend::cluster_status::NodeStatusSource;
-pub use self::backend::routes;
 pub use self::backend::starting::StartingBackend;
 pub(crate) use self::backend::store_alerts::distance_remedy;
 pub use self::backend::witness::WitnessBackend;
+pub use self::backend::{NodeBackend, routes};
 use self::features::{Features, Prepared};
 use self::file_checks::FileChecks;
 use self::links::add_links;
-use self::listeners::{accept, network};
+use self::listeners::{accept, admin_ports, collector, flow_options, network};
 pub(crate) use self::membership::Membership;
-use self::options::{admin_ports, collector, flow_options};
-use self::takeover::takeover_child;
+use self::membership::takeover_child;
 
 /// Below `[node] data_dir`: entered users and accounts of a node that runs alone.
 const SITE_FILE: &str = "site";
@@ -189,7 +180,7 @@ impl Gateway {
         let is_drained = membership.is_drained && !serves_alone;
         backend::set_drained(&node, is_drained);
         let threads = WorkerThreads::new(options.arbiters);
-        let sessions = session::supervisor::install_supervisor(&node, threads.executors());
+        let sessions = session::start::install_supervisor(&node, threads.executors());
 
         let alerts =
             Arc::new(MachineAlerts::new(engines.first(), config.presence.uses_sip_certificate(), node.pair.as_ref()));

@@ -5,10 +5,10 @@ use lyncpin_proto::machine::effect::EndReason;
 use lyncpin_proto::machine::profile::is_phone_page;
 use lyncpin_proto::machine::session::Session;
 use lyncpin_proto::sip::Message;
-use lyncpin_proto::text::plural::counted;
+use lyncpin_proto::text::counted;
 
+use super::node::takeovers::Takeover;
 use crate::actor::node::Node;
-use crate::actor::node::last_takeover::Takeover;
 use crate::actor::node::refusals::line_of;
 use crate::history::{Entry, Figure, Kind};
 

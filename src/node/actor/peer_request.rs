@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
 use super::failover::following::FollowRequest;
-use crate::store::peers::Peers;
+use crate::store::Peers;
 use crate::transport::Withheld;
 
 /// A request to another node. Unless stated otherwise, it is answered with a [`PeerReply`]. The fields have names, so

@@ -15,8 +15,8 @@ use lyncpin_proto::sip::Message;
 use serde::Serialize;
 use serde_json::value::RawValue;
 
-use crate::actor::failover::kept_flows::KeptFlow;
-use crate::actor::failover::{following, reports, successor};
+use super::failover::switchover::{self, KeptFlow};
+use crate::actor::failover::{following, reports};
 use crate::actor::messages::SessionNotice;
 use crate::actor::node::Node;
 use crate::actor::node::flows::FlowHandle;
@@ -24,7 +24,7 @@ use crate::actor::peer_request::{Offer, PeerReply, PeerRequest};
 use crate::actor::record;
 use crate::actor::router::{self, relay, sign_in};
 use crate::actor::tasks::{self, has_panicked};
-use crate::store::peers::PeerHandler;
+use crate::store::PeerHandler;
 
 /// Flows of other nodes that sessions here can use.
 const REMOTE_FLOWS_MAX: usize = 50_000;
@@ -99,7 +99,7 @@ async fn dispatch(node: &Arc<Node>, from: String, message: &[u8]) -> EncodedRepl
             PeerReply::Taken
         }
         PeerRequest::Take { session, version } => {
-            successor::take_as_successor(node, &[Offer { session, version }]).await
+            switchover::take_as_successor(node, &[Offer { session, version }]).await
         }
         PeerRequest::TakeAll { offers } => take_with_flows(node, &from, &offers, &text).await,
         PeerRequest::Supersede { endpoint, by, began: started_at } => {
@@ -133,7 +133,7 @@ async fn take_with_flows(node: &Arc<Node>, from: &str, offers: &[Offer], flows: 
     for flow in &flows {
         flow.adopt(node, from);
     }
-    let reply = successor::take_as_successor(node, offers).await;
+    let reply = switchover::take_as_successor(node, offers).await;
     if reply != PeerReply::Taken {
         for flow in &flows {
             node.routes.forget_flow(&flow.session);

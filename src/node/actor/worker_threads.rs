@@ -7,7 +7,7 @@ use actix_rt::{Arbiter, ArbiterHandle};
 use lyncpin_proto::config::files;
 use tracing::error;
 
-use crate::actor::flow::connection;
+use super::flow;
 use crate::actor::node::Node;
 use crate::runtime::spawn_local;
 use crate::supervision::dynamic::Executor;
@@ -32,7 +32,7 @@ impl WorkerThreads {
     pub fn serve(&self, node: Arc<Node>, accepted: Accepted) {
         let Accepted { stream, peer } = accepted;
         let carry = move || {
-            spawn_local(connection::accept(node, stream, peer.address, peer.secure));
+            spawn_local(flow::accept(node, stream, peer.address, peer.secure));
         };
         if self.arbiters.is_empty() {
             return carry();

@@ -7,10 +7,10 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use lyncpin_proto::config::front_desk::EVERYONE;
+use lyncpin_proto::config::cti::EVERYONE;
 use lyncpin_proto::config::{CallRecords, Config};
 use lyncpin_proto::machine::call_back::{CORRECTION_MS, CallBack, Owner, Shortlist};
-use lyncpin_proto::machine::call_journal::result::CallResult;
+use lyncpin_proto::machine::call_journal::CallResult;
 use lyncpin_proto::machine::device::is_same_number;
 use lyncpin_proto::machine::person_id::{Address, PersonId};
 use lyncpin_proto::machine::personal_phone::UserProfile;

@@ -1,6 +1,6 @@
 //! A call event as other programs receive it. docs/reference/call-events.md explains the members.
 
-use lyncpin_proto::machine::call_journal::result::{CallFailure, CallResult};
+use lyncpin_proto::machine::call_journal::{CallFailure, CallResult};
 use lyncpin_proto::machine::dial_plan::is_uncertain;
 use lyncpin_proto::machine::directory::UserIndex;
 use lyncpin_proto::machine::phone_book::PhoneBook;

@@ -4,13 +4,11 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use lyncpin_proto::csta::{
-    ConnectionId, ConnectionListItem, DeviceRef, Event, EventBody, FORWARDING_TYPES, LocalState,
+    ConnectionId, ConnectionListItem, DeviceRef, Event, EventBody, FORWARDING_TYPES, LocalState, Service,
 };
-use lyncpin_proto::machine::call_journal::result::is_answered_elsewhere;
+use lyncpin_proto::machine::call_journal::is_answered_elsewhere;
 use lyncpin_proto::machine::device::is_address;
 use serde::Serialize;
-
-use super::classify;
 
 /// Limit of stored ended calls. They show that an event arrived after its call had ended.
 const ENDED_MAX: usize = 16;
@@ -341,8 +339,8 @@ impl CallView {
     fn readmit(&mut self, connection: &ConnectionId, body: &EventBody, unexpected: &mut Vec<UnexpectedEvent>) {
         let id = connection.call.as_str();
         let is_joined = matches!(body, EventBody::Established { .. }) && self.unanswered.as_deref() == Some(id);
-        let is_announced = is_joined || classify::rings_again(body);
-        let is_opened = connection.device == *self.line && classify::opens_connection(body);
+        let is_announced = is_joined || rings_again(body);
+        let is_opened = connection.device == *self.line && opens_connection(body);
         if self.has_ended(id) && (is_announced || is_opened) {
             self.ended.retain(|ended| **ended != *id);
             if !is_announced {
@@ -495,13 +493,13 @@ impl Call {
     fn check(&mut self, body: &EventBody, is_local: bool, unexpected: &mut Vec<UnexpectedEvent>) {
         let event = body.name();
         let call = || self.id.clone();
-        if self.last.as_deref() == Some(body) && !classify::may_repeat(body) {
+        if self.last.as_deref() == Some(body) && !may_repeat(body) {
             unexpected.push(UnexpectedEvent::Repeated { call: call(), event });
             return;
         }
         let after = self.events.last().copied().unwrap_or("nothing");
-        let rank = classify::set_up_rank(body);
-        if rank != 0 && rank < self.set_up_rank && !classify::rings_again(body) {
+        let rank = set_up_rank(body);
+        if rank != 0 && rank < self.set_up_rank && !rings_again(body) {
             unexpected.push(UnexpectedEvent::OutOfOrder { call: call(), event, after });
         }
         let was_held = self.local == LocalState::Hold;
@@ -581,5 +579,74 @@ impl Call {
         } else if self.parties.len() == 1 {
             self.parties.clear();
         }
+    }
+}
+
+// Properties of events and services that the view and the history need.
+
+/// How far a call is set up; 0 for events that may come at any time.
+pub(super) fn set_up_rank(body: &EventBody) -> u8 {
+    match body {
+        EventBody::ServiceInitiated { .. } => 1,
+        EventBody::Originated { .. } => 2,
+        EventBody::NetworkReached { .. } => 3,
+        EventBody::Delivered { .. } | EventBody::Offered { .. } => 4,
+        EventBody::Established { .. } => 5,
+        _ => 0,
+    }
+}
+
+/// Causes for which a phone rings in a call that was set up before (ECMA-269 EventCause).
+pub(super) fn rings_again(body: &EventBody) -> bool {
+    let (EventBody::Delivered { cause, .. }
+    | EventBody::Offered { cause, .. }
+    | EventBody::NetworkReached { cause, .. }) = body
+    else {
+        return false;
+    };
+    cause.starts_with("recall")
+        || cause.starts_with("callForward")
+        || matches!(cause.as_str(), "transfer" | "singleStepTransfer" | "redirected" | "distributed" | "conference")
+}
+
+/// The events with which the gateway begins to report a call that it has found in a snapshot.
+pub(super) fn opens_connection(body: &EventBody) -> bool {
+    matches!(
+        body,
+        EventBody::Originated { .. }
+            | EventBody::Offered { .. }
+            | EventBody::Delivered { .. }
+            | EventBody::Established { .. }
+    )
+}
+
+pub(super) fn may_repeat(body: &EventBody) -> bool {
+    matches!(
+        body,
+        EventBody::CallInformation { .. } | EventBody::DigitsGenerated { .. } | EventBody::DigitsDialed { .. }
+    )
+}
+
+/// The target of a service: the number dialled, otherwise the call.
+pub(super) fn target(service: &Service) -> Option<String> {
+    match service {
+        Service::MakeCall { called: number, .. }
+        | Service::ConsultationCall { consulted: number, .. }
+        | Service::SingleStepTransferCall { to: number, .. }
+        | Service::DeflectCall { to: number, .. }
+        | Service::SingleStepConferenceCall { join: number, .. } => Some(number.clone()),
+        Service::AnswerCall { call }
+        | Service::ClearConnection { connection: call, .. }
+        | Service::ClearCall { call }
+        | Service::HoldCall { call }
+        | Service::RetrieveCall { call }
+        | Service::AlternateCall { active: call, .. }
+        | Service::ReconnectCall { active: call, .. }
+        | Service::TransferCall { active: call, .. }
+        | Service::ConferenceCall { active: call, .. }
+        | Service::GenerateDigits { connection: call, .. }
+        | Service::SnapshotCall { call } => Some(call.call.clone()),
+        Service::SetForwarding { to, .. } => to.clone(),
+        _ => None,
     }
 }

@@ -9,10 +9,9 @@ use tokio::sync::oneshot;
 use tokio::time::Instant;
 
 use super::call_view::CallView;
-use super::dialog::{self, Dialog};
+use super::dialog::{self, Dialog, Ids};
 use super::front_end::{FlowId, Shared};
-use super::ids::Ids;
-use super::user_state::{Reaction, UserState};
+use super::user::{Reaction, UserState};
 use super::{UserOptions, Violation};
 
 /// Limit of open requests for each user.

@@ -15,13 +15,11 @@ use tokio::sync::{Notify, mpsc};
 use tokio::task::AbortHandle;
 use tokio::time::{Instant, timeout};
 
-use super::dialog::{self, Path};
-use super::flow::{self, FlowEnd, Replies};
+use super::dialog::{self, Ids, Path};
+use super::flow::{self, FlowEnd, Redial, Replies};
 use super::history::{Entry, EntryKind, Origin};
-use super::ids::Ids;
 use super::options::{Direction, FrontEndOptions, Spread};
-use super::redial::Redial;
-use super::user_state::UserState;
+use super::user::UserState;
 use super::{RccUser, UserOptions};
 use crate::runtime::spawn_task;
 

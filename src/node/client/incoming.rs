@@ -9,7 +9,7 @@ use super::core::{Core, EARLY_EVENTS_MAX};
 use super::dialog::{self, CONTENT_TYPE, CSeqOrder};
 use super::front_end::FlowId;
 use super::history::EntryKind;
-use super::user_state::{Reaction, UserState};
+use super::user::{Reaction, UserState};
 use super::{EventAnswer, Violation};
 
 impl Core {

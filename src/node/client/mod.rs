@@ -6,7 +6,6 @@
 //! task answers and applies events. So 20,000 users fit in one process.
 
 mod call_view;
-mod classify;
 mod core;
 mod dialog;
 #[cfg(test)]
@@ -14,17 +13,12 @@ mod fake;
 mod flow;
 mod front_end;
 mod history;
-mod ids;
 mod incoming;
 mod options;
-mod product;
-mod redial;
-mod reply;
 mod services;
 #[cfg(test)]
 mod tests;
 mod user;
-mod user_state;
 mod violation;
 
 pub use call_view::{Call, CallView, Missed, Party, Phase, UnexpectedEvent};
@@ -32,9 +26,9 @@ pub use dialog::is_for_now;
 pub use flow::FlowEnd;
 pub use front_end::{ConnectError, FLOWS_MAX, FlowId, FrontEnd};
 pub use history::{Entry, EntryKind, History, Operation, OperationResult, RecentHistory, StreamedHistory};
-pub use options::{Direction, EventAnswer, FrontEndOptions, Io, Secure, Spread, Tap, UserOptions};
-pub use product::{Product, RefreshMethod};
-pub use reply::{Reply, Unanswered};
-pub use user::{RccUser, Refreshed, SignInError, SignedIn};
-pub use user_state::VIOLATIONS_MAX;
+pub use options::{
+    Direction, EventAnswer, FrontEndOptions, Io, Product, RefreshMethod, Secure, Spread, Tap, UserOptions,
+};
+pub use services::{Reply, Unanswered};
+pub use user::{RccUser, Refreshed, SignInError, SignedIn, VIOLATIONS_MAX};
 pub use violation::Violation;

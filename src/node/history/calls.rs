@@ -3,7 +3,7 @@
 //! Every node records every call, so that a lost node hides none. A reader of both histories keeps one entry for each id.
 
 use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::call_journal::result::{CallFailure, CallResult};
+use lyncpin_proto::machine::call_journal::{CallFailure, CallResult};
 use serde_json::json;
 use tokio::sync::broadcast::error::RecvError;
 use tracing::warn;

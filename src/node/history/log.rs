@@ -5,8 +5,7 @@ use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
-use super::entry::Entry;
-use super::filter::Filter;
+use super::entry::{Entry, Filter};
 use crate::disk_space::require_space;
 
 const EXTENSION: &str = "jsonl";

@@ -7,12 +7,9 @@ mod calls;
 mod commands;
 mod entry;
 mod figures;
-mod figures_file;
-mod filter;
 mod log;
 mod people;
 mod recorder;
-mod repeats;
 mod restored;
 #[cfg(test)]
 mod tests;

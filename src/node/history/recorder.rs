@@ -9,13 +9,10 @@ use std::time::{Duration, Instant};
 use lyncpin_proto::config::{self, CallRecords, files};
 use parking_lot::{Condvar, Mutex, MutexGuard};
 
-use super::entry::{Entry, Kind, Query};
-use super::figures::{Figures, Point, Slot, Span};
-use super::figures_file;
-use super::filter::Filter;
+use super::entry::{Entry, Filter, Kind, Query};
+use super::figures::{self, Figures, Point, Slot, Span};
 use super::log::{self, Limits, Segment};
 use super::people::{Lookup, People};
-use super::repeats::Repeats;
 use super::restored;
 use crate::calls::anonymous;
 use crate::clock::{now_ms, wall_ms};
@@ -89,7 +86,7 @@ struct Stored {
 impl Stored {
     fn read(folder: &Path) -> Self {
         match log::segments(folder) {
-            Ok(segments) => Self { segments, figures: figures_file::read_file(&folder.join(METRICS_FOLDER)) },
+            Ok(segments) => Self { segments, figures: figures::read_file(&folder.join(METRICS_FOLDER)) },
             Err(error) => Self { segments: Vec::new(), figures: Err(error) },
         }
     }
@@ -350,7 +347,7 @@ impl Writer {
             Ok(())
         } else {
             self.metrics_written_at = Some(Instant::now());
-            figures_file::write_file(&self.folder.join(METRICS_FOLDER), &slots, changed.iter().copied())
+            figures::write_file(&self.folder.join(METRICS_FOLDER), &slots, changed.iter().copied())
         };
 
         let mut inner = self.shared.lock();
@@ -410,4 +407,34 @@ impl Writer {
 fn recording_ms() -> u64 {
     let (wall_ms, pair_ms) = (wall_ms(), now_ms());
     if wall_ms > pair_ms.saturating_add(log::DAY_MS) { pair_ms } else { wall_ms }
+}
+
+/// A refusal of the same user for the same reason is recorded again after this time.
+const REPEATED_MS: u64 = 600_000;
+const KNOWN_MAX: usize = 512;
+
+/// The latest recorded refusals, oldest first.
+#[derive(Default)]
+pub(super) struct Repeats(VecDeque<Entry>);
+
+impl Repeats {
+    /// Whether the entry adds nothing to one that was just recorded.
+    pub fn has(&mut self, entry: &Entry) -> bool {
+        if entry.kind != Kind::Refusal && entry.reason != Entry::PHONE_REFUSED {
+            return false;
+        }
+        let is_over = |previous: &Entry| entry.at_ms.abs_diff(previous.at_ms) >= REPEATED_MS;
+        while self.0.front().is_some_and(is_over) || self.0.len() >= KNOWN_MAX {
+            self.0.pop_front();
+        }
+        let is_same = |previous: &Entry| {
+            (&previous.user, &previous.user_name, &previous.reason, &previous.number, &previous.device)
+                == (&entry.user, &entry.user_name, &entry.reason, &entry.number, &entry.device)
+        };
+        if self.0.iter().any(is_same) {
+            return true;
+        }
+        self.0.push_back(entry.clone());
+        false
+    }
 }

@@ -9,8 +9,7 @@ use std::path::Path;
 
 use lyncpin_proto::config::write_private;
 
-use super::entry::Entry;
-use super::filter::Filter;
+use super::entry::{Entry, Filter};
 use super::log::{self, DAY_MS, Limits, Segment};
 
 /// Below the folder of the history.

@@ -296,13 +296,13 @@ fn a_month_of_figures_has_a_file_of_fixed_size_and_is_read_again() {
         figures.sample(begin_ms, begin_ms + HOUR_MS, hour as usize);
         figures.count(begin_ms, &Slot { calls: 2, ..Slot::default() });
         let changed = std::mem::take(&mut figures.changed);
-        figures_file::write_file(&file, &figures.slots, changed).unwrap();
+        super::figures::write_file(&file, &figures.slots, changed).unwrap();
     }
     assert_eq!(fs::metadata(&file).unwrap().len(), (SLOTS * 128) as u64);
     let mut text = fs::read(&file).unwrap();
     text[0] = b'x';
     fs::write(&file, text).unwrap();
-    let (read, now_ms) = (figures_file::read_file(&file).unwrap(), BEGIN_MS + 24 * 40 * HOUR_MS - 1);
+    let (read, now_ms) = (super::figures::read_file(&file).unwrap(), BEGIN_MS + 24 * 40 * HOUR_MS - 1);
     let (month, week) = (read.points(Span::Month, now_ms), read.points(Span::Week, now_ms));
     assert_eq!((month.len(), week.len()), (120, 168));
     assert_eq!(month, figures.points(Span::Month, now_ms), "a damaged line costs one minute");

@@ -3,20 +3,19 @@
 pub mod backup;
 pub mod changes;
 pub mod cluster_node;
-pub mod contents;
 pub(crate) mod detached_store;
 pub mod job;
 pub mod kinds;
 pub mod lone_store;
 pub mod pair_clock;
 mod parts;
-pub mod peers;
 pub mod removals;
 pub mod rewrite;
 pub(crate) mod setting_changes;
 pub mod settle;
 pub mod site;
-pub mod voter;
+#[cfg(test)]
+mod tests;
 
 use std::collections::BTreeMap;
 use std::future::Future;
@@ -25,18 +24,22 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
+use futures_util::future::BoxFuture;
 pub(crate) use lyncpin_cluster::Body;
 use lyncpin_cluster::compression::{compress, expand};
 use lyncpin_cluster::envelope;
 pub(crate) use lyncpin_cluster::replica::PROPOSAL_MS;
+use lyncpin_cluster::replica::Replica;
 pub use lyncpin_cluster::{
     Change, Claims, Command, CommitError, EnvelopeError, FencedStore, Incarnation, Member, MemoryStore, Notice,
     Pending, Record, Refusal, Reply, Unknown, Watch, Watched,
 };
 use parking_lot::{Mutex, MutexGuard};
-pub use parts::Parts;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use tokio::time::Instant;
+
+pub use parts::Parts;
 
 /// Longer than an election with the default pace.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(1);
@@ -361,5 +364,44 @@ fn unexpected(reply: Reply) -> CommitRefused {
     }
 }
 
-#[cfg(test)]
-mod tests;
+// The other nodes, as the actors need them. The simulator provides them without a network.
+
+/// This node's lease, and its way to the other nodes.
+pub trait Peers: Send + Sync + 'static {
+    fn own_name(&self) -> String;
+    /// Whether this node may still execute effects: no other node can have fenced it yet.
+    fn may_act(&self) -> bool;
+    /// The time for which the lease certainly does not expire. Zero if that is not known.
+    fn lease_remaining(&self) -> Duration;
+    /// Names of the other nodes whose role is to serve users.
+    fn other_data_nodes(&self) -> Vec<String>;
+    /// Sends a message to the node of this name and returns its reply. `Err`: delivery is unknown.
+    fn send(&self, to: &str, message: Vec<u8>, timeout: Duration) -> BoxFuture<'static, Result<Vec<u8>, String>>;
+    /// When this incarnation last answered. `None`: another node fenced it.
+    fn last_contact(&self, lost: Incarnation) -> Option<Instant>;
+}
+
+/// Answers the messages of other nodes.
+pub trait PeerHandler: Send + Sync + 'static {
+    /// `from`: the node's name.
+    fn handle(&self, from: String, message: Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, String>>;
+}
+
+/// This node's voter, as a node that may serve alone needs it. The simulator provides one without sockets.
+pub trait LocalVoter {
+    /// The node's name in the records.
+    fn name(&self) -> String;
+    fn replica(&self) -> &Replica;
+    /// Joins with a new incarnation. Retries until a quorum accepts it. `Err`: the store has failed.
+    fn join(&self) -> impl Future<Output = Result<Records, CommitRefused>>;
+    /// Whether the other voters cannot form a quorum without this one.
+    fn is_needed_for_quorum(&self) -> bool {
+        false
+    }
+    /// Takes over the pair's time, after a join and while no actor runs. Returns the size of the step in milliseconds.
+    fn set_time(&self, _: &Records) -> impl Future<Output = i64> {
+        async { 0 }
+    }
+    /// The node begins to serve alone, so its time is no longer that of the replicated records.
+    fn keep_time(&self) {}
+}

@@ -8,9 +8,8 @@ use std::sync::Arc;
 use tokio::time::Instant;
 
 use super::child::{ChildHandle, Exit, ExitReport, ExitReports, Starter};
-use super::intensity::{Backoff, Intensity, Window};
 use super::poison::Poison;
-use super::spec::Restart;
+use super::spec::{Backoff, Intensity, Restart, Window};
 
 /// Any type with these traits can be a key.
 pub trait Key: Clone + Ord + Hash + Send + 'static {}

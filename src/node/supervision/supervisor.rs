@@ -29,8 +29,7 @@
 use std::sync::Arc;
 
 use super::child::Exit;
-use super::intensity::{Backoff, Intensity};
-use super::spec::{ChildSpec, StartFailed};
+use super::spec::{Backoff, ChildSpec, Intensity, StartFailed};
 
 /// Which children restart together.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

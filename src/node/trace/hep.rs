@@ -12,8 +12,8 @@ use lyncpin_proto::sip::Message;
 use tracing::{info, warn};
 
 use super::Ends;
-use super::line::Direction;
 use super::mask::{masked_message, without_keys};
+use super::tap::Direction;
 
 /// Copies that can wait to be sent. Further ones are dropped and counted.
 const COPIES_MAX: usize = 1_024;

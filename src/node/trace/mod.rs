@@ -5,25 +5,20 @@
 //! trace never delays an actor: if its reader is too slow, lines are dropped, and the reader receives their
 //! number.
 
-mod filter;
 mod hep;
-mod line;
 mod mask;
 mod pcap;
 pub mod recording;
 mod tap;
-
 #[cfg(test)]
 mod tests;
 
 use std::net::SocketAddr;
 
-pub use filter::Filter;
 pub use hep::{Collector, packet};
-pub use line::{Direction, Line, LineKind};
 pub use mask::{masked, masked_head, masked_xml, strictly_masked};
 pub use pcap::Capture;
-pub use tap::{TRACE_LINES_MAX, Tap, TooMany, Tracing};
+pub use tap::{Direction, Filter, Line, LineKind, TRACE_LINES_MAX, Tap, TooMany, Tracing};
 
 /// The two ends of a flow.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

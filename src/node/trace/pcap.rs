@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use std::io::{self, Write};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
-use super::line::{Direction, Line, LineKind};
+use super::tap::{Direction, Line, LineKind};
 
 /// Limit for one segment: an IP packet with its headers stays below 65,536 bytes.
 const SEGMENT_BYTES_MAX: usize = 60_000;

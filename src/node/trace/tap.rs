@@ -1,22 +1,26 @@
 //! Receives each message from the actors and copies it to traces and the collector.
 
+use std::collections::HashSet;
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
 use lyncpin_cti::recording::Kind;
+use lyncpin_proto::csta;
 use lyncpin_proto::id::SessionId;
+use lyncpin_proto::machine::directory::address_of_record;
 use lyncpin_proto::sip::Message;
 use parking_lot::{Mutex, MutexGuard};
+use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout_at};
 
+use super::Ends;
 use super::hep::Collector;
-use super::line::{Direction, Line, LineKind};
 use super::mask::{masked_message, masked_xml, without_keys, without_secrets};
 use super::recording::Intake;
-use super::{Ends, Filter};
 use crate::clock::since_epoch;
 
 /// Lines that can wait for one reader. Further ones are dropped and counted.
@@ -264,4 +268,143 @@ impl Drop for Tracing {
 
 pub(super) fn now_us() -> u64 {
     u64::try_from(since_epoch().as_micros()).unwrap_or(u64::MAX)
+}
+
+/// Sessions of one trace. For further ones, messages on the link are not traced.
+const SESSIONS_MAX: usize = 1_024;
+
+/// Users by address, devices by name, and the sessions that belong to them.
+#[derive(Debug, Default)]
+pub struct Filter {
+    /// `alice@contoso.com`, in lower case.
+    pub users: Vec<String>,
+    pub devices: Vec<String>,
+    sessions: Mutex<HashSet<SessionId>>,
+}
+
+impl Filter {
+    /// `users`: SIP addresses, with or without a scheme. Anything else is ignored.
+    pub fn new(users: impl IntoIterator<Item = String>, devices: impl IntoIterator<Item = String>) -> Self {
+        let mut users: Vec<String> = users.into_iter().filter_map(|user| address(&user)).collect();
+        let mut devices: Vec<String> = devices.into_iter().collect();
+        for list in [&mut users, &mut devices] {
+            list.sort();
+            list.dedup();
+        }
+        Self { users, devices, sessions: Mutex::default() }
+    }
+
+    /// Whether a session of this user on this device belongs to the trace.
+    pub fn has(&self, user: &str, device: &str) -> bool {
+        address(user).is_some_and(|user| self.users.contains(&user))
+            || self.devices.iter().any(|candidate| candidate.eq_ignore_ascii_case(device))
+    }
+
+    /// Adds a session for which [`Self::has`] returned true.
+    pub fn meet(&self, session: SessionId) {
+        let mut sessions = self.sessions.lock();
+        if sessions.len() < SESSIONS_MAX {
+            sessions.insert(session);
+        }
+    }
+
+    pub(super) fn has_session(&self, session: &SessionId) -> bool {
+        self.sessions.lock().contains(session)
+    }
+
+    /// Whether a message is from or to one of the users. Both addresses stay the same throughout a dialog.
+    pub(super) fn is_in(&self, message: &Message) -> bool {
+        let headers = &message.headers;
+        [headers.from(), headers.to()]
+            .into_iter()
+            .flatten()
+            .any(|name| self.users.contains(&name.uri.address_of_record().to_ascii_lowercase()))
+    }
+}
+
+fn address(user: &str) -> Option<String> {
+    let (user, host) = address_of_record(user)?;
+    Some(format!("{user}@{host}").to_ascii_lowercase())
+}
+
+/// One line, as `lyncpin ctl trace --json` prints it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Line {
+    /// Microseconds since 1970.
+    pub at_us: u64,
+    #[serde(flatten)]
+    pub kind: LineKind,
+}
+
+/// The direction, as seen from this node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Direction {
+    In,
+    Out,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "kind", rename_all = "snake_case")]
+pub enum LineKind {
+    /// The first line: the traced users and devices.
+    Begun {
+        node: String,
+        users: Vec<String>,
+        devices: Vec<String>,
+        /// Nodes that serve their sessions now. A message is shown by the node that has its connection and by
+        /// the node that serves its session.
+        served_by: Vec<String>,
+        shows_numbers: bool,
+        ends_in_s: u64,
+    },
+    /// A SIP message.
+    Sip {
+        #[serde(rename = "way")]
+        direction: Direction,
+        flow: u64,
+        local: Option<SocketAddr>,
+        peer: SocketAddr,
+        is_secure: bool,
+        /// `INFO MakeCall`, `200 OK to INFO`.
+        summary: String,
+        text: String,
+    },
+    /// A CSTA message to the PBX or from it.
+    Cti {
+        #[serde(rename = "way")]
+        direction: Direction,
+        link: String,
+        /// `MakeCall`, `DeliveredEvent`.
+        summary: String,
+        text: String,
+    },
+    /// Number of lines that were lost, because they came faster than they were read.
+    Lost { count: u64 },
+    /// The last line.
+    Ended { why: String },
+}
+
+impl LineKind {
+    pub(super) fn of_sip(direction: Direction, ends: &Ends, message: &Message, text: String) -> Self {
+        let Ends { flow, local, peer, is_secure } = *ends;
+        Self::Sip { direction, flow, local, peer, is_secure, summary: summary(message), text }
+    }
+}
+
+fn summary(message: &Message) -> String {
+    let method = message.headers.cseq().map(|cseq| cseq.method).unwrap_or_default();
+    let mut text = match (message.method(), message.status()) {
+        (Some(method), _) => method.to_owned(),
+        (None, status) => {
+            let status = status.unwrap_or_default();
+            format!("{status} {} to {method}", lyncpin_proto::sip::reason_of(status))
+        }
+    };
+    if !message.body.is_empty()
+        && let Ok(document) = csta::decode(&message.body)
+    {
+        text = format!("{text} {}", document.payload.name());
+    }
+    text
 }

@@ -1,12 +1,12 @@
 //! Outgoing connections: a name, a port, and one deadline for all of its addresses.
 
 use std::io;
-use std::net::SocketAddr;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_cluster::dns;
+use lyncpin_cluster::dns::{self, DnsError, SrvRecord};
 use socket2::SockRef;
 use tokio::net::{TcpStream, UnixStream};
 use tokio::time::{Instant, timeout};
@@ -162,6 +162,50 @@ fn timed_out() -> io::Error {
     io::Error::new(io::ErrorKind::TimedOut, "not connected before the deadline")
 }
 
+/// The port of the discard service (RFC 863).
+pub const DISCARD_PORT: u16 = 9;
+
+/// This machine's address on the route to `peer`. Sends no packet: connecting a UDP socket only selects a route.
+pub fn source_address(peer: IpAddr) -> io::Result<IpAddr> {
+    let socket = UdpSocket::bind((any_address(peer), 0))?;
+    socket.connect((peer, DISCARD_PORT))?;
+    Ok(socket.local_addr()?.ip())
+}
+
+/// A test by `bind` would fail on a machine that permits binding any address.
+pub fn is_own_address(address: IpAddr) -> bool {
+    source_address(address).is_ok_and(|source| source == address)
+}
+
+/// `0.0.0.0` or `::`.
+pub fn any_address(family: IpAddr) -> IpAddr {
+    if family.is_ipv4() { Ipv4Addr::UNSPECIFIED.into() } else { Ipv6Addr::UNSPECIFIED.into() }
+}
+
+// The order in which the servers of DNS SRV records are tried (RFC 2782).
+
+/// The records of a name, in the order in which to try them. Without `servers`, those of the system are asked.
+pub async fn lookup_srv(name: &str, servers: &[SocketAddr]) -> Result<Vec<SrvRecord>, DnsError> {
+    // Err: the system has no random numbers. Then the weights are ignored.
+    Ok(in_order(dns::lookup_srv(name, servers).await?, || getrandom::u64().unwrap_or_default()))
+}
+
+/// The lowest priority first. Within a priority, a record's chance to be next follows its weight.
+fn in_order(mut records: Vec<SrvRecord>, mut random: impl FnMut() -> u64) -> Vec<SrvRecord> {
+    records.sort_by_key(|record| (record.priority, record.weight));
+    for next in 0..records.len() {
+        let (priority, rest) = (records[next].priority, &mut records[next..]);
+        let weights = || rest.iter().take_while(|one| one.priority == priority).map(|one| u64::from(one.weight));
+        let (drawn, mut sum) = (random() % (weights().sum::<u64>() + 1), 0);
+        let chosen = weights().position(|weight| {
+            sum += weight;
+            sum >= drawn
+        });
+        rest[..=chosen.unwrap_or(0)].rotate_right(1);
+    }
+    records
+}
+
 #[cfg(test)]
 mod tests {
     use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -267,5 +311,15 @@ mod tests {
         let ended = theirs.read_to_end(&mut received).await;
         assert_eq!(ended.map_err(|error| error.kind()), Err(io::ErrorKind::ConnectionReset));
         assert!(received.len() < written, "{} of {written} bytes", received.len());
+    }
+
+    #[test]
+    fn priority_comes_first_and_weight_gives_the_chance() {
+        let records = [(20, 100, "backup"), (10, 30, "large"), (10, 10, "small"), (10, 0, "rare")]
+            .map(|(priority, weight, host)| SrvRecord { priority, weight, host: host.to_owned(), port: 5061 });
+        let orders: Vec<_> = (0..=40).map(|drawn| in_order(records.to_vec(), || drawn)).collect();
+        let firsts = |host: &str| orders.iter().filter(|order| order[0].host == host).count();
+        assert_eq!([firsts("large"), firsts("small"), firsts("rare")], [30, 10, 1]);
+        assert!(orders.iter().all(|order| order[3].host == "backup" && records.iter().all(|one| order.contains(one))));
     }
 }

@@ -4,11 +4,10 @@
 //! ends support only TLS 1.0. This engine is used only if an administrator configures it. A release has it; other
 //! builds need the feature `legacy-tls`.
 
-use std::fmt;
-use std::io;
 use std::net::IpAddr;
 use std::path::Path;
 use std::pin::Pin;
+use std::{fmt, io};
 
 pub use openssl::error::ErrorStack;
 use openssl::pkey::PKey;
@@ -22,11 +21,10 @@ use openssl::x509::{X509, X509PurposeId, X509VerifyResult};
 use tokio::net::TcpStream;
 use tokio_openssl::SslStream;
 
-use super::certificate::judge_client;
+use super::certificate::{Weak, judge_client};
 use super::client_tls::{ClientPem, ClientTlsOptions};
 use super::rustls_engine::certificates;
 use super::tls::{Material, Pem, Pending, Reloading};
-use super::weak::Weak;
 use super::{
     CertificateFacts, ClientCertificates, FileForm, Refused, Reloaded, Secured, Stream, TlsClient, TlsEngine, TlsError,
     TlsOptions, TlsRefused, TlsVersion,

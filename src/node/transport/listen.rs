@@ -17,10 +17,9 @@ use tokio::task::{AbortHandle, Id, JoinError, JoinHandle, JoinSet};
 use tokio::time::{Instant, sleep_until, timeout};
 
 use super::proxy::{self, Announced};
-use super::slot::{Slot, Slots};
+use super::slot::{self, Slot, Slots};
 use super::stream::tune;
-use super::{Counters, Network, Peer, Refused, Secured, Stream, TlsEngine, TlsRefused};
-use super::{descriptors, inherited};
+use super::{Counters, Network, Peer, Refused, Secured, Stream, TlsEngine, TlsRefused, inherited};
 use crate::runtime::spawn_task;
 
 /// See [`expect_port_tests_from`].
@@ -397,7 +396,7 @@ impl Acceptor {
         if matches!(error.kind(), ConnectionAborted | ConnectionReset | Interrupted) {
             return;
         }
-        descriptors::turned_away();
+        slot::turned_away();
         if self.spares.pop().is_some() {
             return;
         }
@@ -411,7 +410,7 @@ impl Acceptor {
 
     fn keep_spares(&mut self) {
         while self.spares.len() < self.admission.options.spare_descriptors
-            && let Ok(spare) = descriptors::spare()
+            && let Ok(spare) = slot::spare()
         {
             self.spares.push(spare);
         }
@@ -420,8 +419,8 @@ impl Acceptor {
     /// Decides here everything that needs no waiting, so that a refused peer costs no task.
     fn begin(&mut self, socket: TcpStream, via: SocketAddr) -> Option<Accepted> {
         let via = SocketAddr::new(via.ip().to_canonical(), via.port());
-        if self.admission.options.spare_descriptors == 0 && descriptors::is_of_reserve(&socket) {
-            descriptors::turned_away();
+        if self.admission.options.spare_descriptors == 0 && slot::is_of_reserve(&socket) {
+            slot::turned_away();
             self.turn_away(&socket, via, Refused::NoDescriptor);
             return None;
         }

@@ -14,7 +14,6 @@ mod certificate;
 mod cipher_suites;
 mod client_tls;
 mod connect;
-mod descriptors;
 mod file_form;
 pub mod flow;
 mod gate;
@@ -24,30 +23,27 @@ mod kept;
 #[cfg(feature = "legacy-tls")]
 mod legacy;
 mod listen;
-mod own_address;
 mod peer;
-mod preferred;
 mod proxy;
 mod refused;
 mod rustls_engine;
-mod signing_key;
 mod slot;
 mod slow_peer;
-mod srv;
 mod stream;
+#[cfg(test)]
+mod tests;
 mod tls;
 mod trust;
 mod verifier;
-mod weak;
 
-#[cfg(test)]
-mod tests;
+pub use lyncpin_proto::config::Network;
 
 pub use certificate::{CertificateFacts, ClientPurpose};
 pub use cipher_suites::{OLD_CIPHER_SUITES, has_hung_up, has_no_common_suite};
 pub use client_tls::{ClientTls, ClientTlsOptions};
-pub use connect::{ConnectOptions, Connector, shares};
-pub use descriptors::{OpenFiles, RESERVE_MAX, are_short, raise_limit};
+pub use connect::{
+    ConnectOptions, Connector, DISCARD_PORT, any_address, is_own_address, lookup_srv, shares, source_address,
+};
 pub use file_form::FileForm;
 pub use gate::Gate;
 pub(crate) use gate::{LeaseState, Withheld};
@@ -57,19 +53,16 @@ pub use kept::{Copies, KeptEngine, chain};
 #[cfg(feature = "legacy-tls")]
 pub use legacy::LegacyEngine;
 pub use listen::{Accepted, Balancers, ListenOptions, Listener, expect_port_tests_from};
-pub use lyncpin_proto::config::Network;
-pub use own_address::{DISCARD_PORT, any_address, is_own_address, source_address};
 pub use peer::{BadName, NamePattern, Peer};
-pub use preferred::{PreferredCertificate, ServerCertificate};
 pub use proxy::{Announced, read_header as read_proxy_header};
 pub use refused::{Counters, Refused};
 pub use rustls_engine::RustlsEngine;
-pub(crate) use signing_key::SigningKey;
+pub use slot::{OpenFiles, RESERVE_MAX, are_short, raise_limit};
 pub(crate) use slow_peer::SlowPeerStream;
-pub use srv::lookup_srv;
 pub use stream::{Stream, poll_read_with, read_with};
+pub(crate) use tls::SigningKey;
 pub use tls::{
-    ClientCertificates, Reloaded, Secured, TlsClient, TlsEngine, TlsError, TlsFiles, TlsOptions, TlsRefused,
-    TlsVersion, watch,
+    ClientCertificates, PreferredCertificate, Reloaded, Secured, ServerCertificate, TlsClient, TlsEngine, TlsError,
+    TlsFiles, TlsOptions, TlsRefused, TlsVersion, watch,
 };
 pub use trust::{Trust, library_tls};

@@ -1,8 +1,7 @@
 //! TLS 1.2 and 1.3 by rustls.
 
-use std::fmt;
-use std::io;
 use std::sync::Arc;
+use std::{fmt, io};
 
 use lyncpin_cluster::peer::crypto_provider;
 use rustls::client::Resumption;
@@ -17,9 +16,9 @@ use rustls::{
 use tokio::net::TcpStream;
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 
+use super::certificate::Weak;
 use super::tls::{Material, Pem, Pending, Reloading};
 use super::verifier::{ClientVerifier, ServerVerifier};
-use super::weak::Weak;
 use super::{
     CertificateFacts, ClientCertificates, FileForm, PreferredCertificate, Refused, Reloaded, Secured, Stream,
     TlsClient, TlsEngine, TlsError, TlsOptions, TlsRefused, TlsVersion,

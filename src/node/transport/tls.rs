@@ -1,19 +1,29 @@
 //! The TLS interface for listener and connector, and certificates that are reloaded while the gateway runs.
 
-use std::fmt;
 use std::future::Future;
 use std::hash::{DefaultHasher, Hash, Hasher};
-use std::io;
 use std::path::{Path, PathBuf};
 use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
+use std::{fmt, io};
 
-use arc_swap::ArcSwap;
+use arc_swap::{ArcSwap, ArcSwapOption};
+use base64::Engine;
+use base64::prelude::BASE64_STANDARD;
+use lyncpin_cluster::peer::crypto_provider;
+use lyncpin_proto::config::pem;
 use parking_lot::Mutex;
+use rustls::client::verify_server_name;
+use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::{PrivateKeyDer, ServerName};
+use rustls::server::{ClientHello, ParsedCertificate, ResolvesServerCert};
+use rustls::sign::{CertifiedKey, Signer};
+use rustls::{ServerConfig, SignatureScheme};
 use tokio::net::TcpStream;
 
 use super::client_tls::read_pem;
+use super::rustls_engine::{certificates, key_error};
 use super::{CertificateFacts, ClientPurpose, FileForm, NamePattern, Refused, RustlsEngine, Stream};
 use crate::clock::seconds_until;
 use crate::runtime::spawn_blocking;
@@ -303,5 +313,106 @@ impl<M: Material> Reloading<M> {
         self.current.store(Arc::new(material));
         *fingerprint = pem.fingerprint();
         Ok(Reloaded::Changed)
+    }
+}
+
+// A certificate that a listener shows for the names that it covers. All other clients get the listener's own one.
+
+/// A chain with its key.
+#[derive(Debug)]
+pub struct ServerCertificate {
+    certified: Arc<CertifiedKey>,
+    pub facts: CertificateFacts,
+}
+
+impl ServerCertificate {
+    pub fn from_pem(chain: &[u8], key: &[u8]) -> Result<Self, TlsError> {
+        let [chain_file, key_file] = ["the certificate's file", "the key's file"].map(Path::new);
+        let chain = certificates(&pem(chain.to_vec()), chain_file)?;
+        let facts = CertificateFacts::parse(&chain[0]).ok_or(TlsError::BadCertificate { path: chain_file.into() })?;
+        FileForm::of_key(key).map_err(|form| TlsError::Form { path: key_file.into(), form })?;
+        let key =
+            PrivateKeyDer::from_pem_slice(key).map_err(|source| TlsError::Pem { path: key_file.into(), source })?;
+        let certified = CertifiedKey::from_der(chain, key, &crypto_provider()).map_err(key_error)?;
+        Ok(Self { certified: Arc::new(certified), facts })
+    }
+
+    /// Only the certificates, whatever else their file had.
+    pub fn chain_pem(&self) -> String {
+        let block =
+            |der| format!("-----BEGIN CERTIFICATE-----\n{}\n-----END CERTIFICATE-----\n", BASE64_STANDARD.encode(der));
+        self.certified.cert.iter().map(block).collect()
+    }
+
+    /// Whether a browser accepts it for this name.
+    pub fn covers(&self, name: &str) -> bool {
+        let certificate = self.certified.end_entity_cert().and_then(ParsedCertificate::try_from);
+        match (certificate, ServerName::try_from(name)) {
+            (Ok(certificate), Ok(name)) => verify_server_name(&certificate, &name).is_ok(),
+            _ => false,
+        }
+    }
+}
+
+/// Shared by the listeners. A change applies to new connections, and closes none.
+#[derive(Clone, Debug, Default)]
+pub struct PreferredCertificate(Arc<ArcSwapOption<ServerCertificate>>);
+
+impl PreferredCertificate {
+    pub fn set(&self, certificate: Option<ServerCertificate>) {
+        self.0.store(certificate.map(Arc::new));
+    }
+
+    pub fn current(&self) -> Option<Arc<ServerCertificate>> {
+        self.0.load_full()
+    }
+
+    /// The settings for one handshake.
+    pub(super) fn applied_to(&self, own: &Arc<ServerConfig>) -> Arc<ServerConfig> {
+        let Some(preferred) = self.current() else { return own.clone() };
+        let mut config = ServerConfig::clone(own);
+        config.cert_resolver = Arc::new(ByName { preferred, own: own.cert_resolver.clone() });
+        Arc::new(config)
+    }
+}
+
+#[derive(Debug)]
+struct ByName {
+    preferred: Arc<ServerCertificate>,
+    own: Arc<dyn ResolvesServerCert>,
+}
+
+impl ResolvesServerCert for ByName {
+    fn resolve(&self, hello: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
+        if hello.server_name().is_some_and(|name| self.preferred.covers(name)) {
+            Some(self.preferred.certified.clone())
+        } else {
+            self.own.resolve(hello)
+        }
+    }
+}
+
+/// A certificate with its RSA key, for signatures outside TLS.
+pub struct SigningKey {
+    /// The certificate, as DER.
+    pub certificate: Vec<u8>,
+    signer: Box<dyn Signer>,
+}
+
+impl SigningKey {
+    /// Reads two PEM files. `None`: the key is not RSA.
+    pub(crate) fn read(certificate: &Path, key: &Path) -> Result<Option<Self>, TlsError> {
+        let (chain, pem) = (certificates(&read_pem(certificate)?, certificate)?, read_pem(key)?);
+        FileForm::of_key(&pem).map_err(|form| TlsError::Form { path: key.to_owned(), form })?;
+        let der =
+            PrivateKeyDer::from_pem_slice(&pem).map_err(|source| TlsError::Pem { path: key.to_owned(), source })?;
+        let pair = CertifiedKey::from_der(chain, der, &crypto_provider()).map_err(key_error)?;
+        let certificate = pair.end_entity_cert()?.to_vec();
+        Ok(pair.key.choose_scheme(&[SignatureScheme::RSA_PSS_SHA256]).map(|signer| Self { certificate, signer }))
+    }
+
+    /// PS256 (RFC 7518 §3.5).
+    pub(crate) fn sign(&self, message: &[u8]) -> Result<Vec<u8>, TlsError> {
+        Ok(self.signer.sign(message)?)
     }
 }

@@ -11,8 +11,7 @@ use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
 use rustls::{CertificateError, DigitallySignedStruct, DistinguishedName, OtherError, RootCertStore, SignatureScheme};
 use webpki::{EndEntityCert, ExtendedKeyUsageValidator, KeyPurposeId, KeyPurposeIdIter};
 
-use super::certificate::judge_client;
-use super::weak::Weak;
+use super::certificate::{Weak, judge_client};
 use super::{ClientPurpose, NamePattern, TlsError};
 
 /// Path building by webpki, with our own checks of purpose and name.

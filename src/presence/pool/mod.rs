@@ -1,32 +1,32 @@
 //! The connections to a Lync pool, as its trusted application. Carries out what
 //! [`machine::pool`](super::machine::pool) decides.
 
-mod connection;
-mod control;
 mod discovery;
-mod trust;
 
-use std::collections::VecDeque;
-use std::future::pending;
+use std::collections::{BTreeMap, VecDeque};
+use std::future::{pending, poll_fn};
 use std::io;
 use std::pin::Pin;
 use std::sync::Arc;
+use std::task::Poll;
 use std::time::Duration;
 
+use bytes::Bytes;
 use futures_util::future::select_all;
 use lyncpin_node::clock::Clock;
+use lyncpin_node::transport::flow::{Closed, Event, Flow, FlowOptions, Outgoing};
 use lyncpin_node::transport::{Connector, Stream};
 use lyncpin_proto::config::PresencePool;
 use lyncpin_proto::id::Timestamp;
-use tokio::sync::mpsc;
+use lyncpin_proto::machine::rules::TIMER_F_MS;
+use lyncpin_proto::sip::Message;
+use lyncpin_proto::sip::stream::Limits;
+use parking_lot::Mutex;
+use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, MissedTickBehavior, interval, sleep};
 use tracing::{error, info, warn};
 
-use self::connection::{Connection, Ended};
-pub use self::control::Control;
-use self::control::Progress;
-use self::discovery::Discovery;
-use self::trust::Trust;
+use self::discovery::{Discovery, Trust};
 use super::machine::pool::{Delayed, Effect, Effects, FrontEnd, FrontEnds, Input, Server, Settings, Topology};
 pub use super::machine::pool::{PoolEvent, PoolMemory, PoolRequest};
 
@@ -259,4 +259,107 @@ fn token() -> String {
     // Err: the system has no random numbers. Call-IDs also contain our address.
     let _ = getrandom::fill(&mut bytes);
     format!("{:016x}", u64::from_be_bytes(bytes))
+}
+
+// One open connection to a pool: messages in both directions, and nothing else.
+
+/// A notification about 1,000 people has some 600 kB. Servers accept bodies of up to 5,000 kB.
+const LIMITS: Limits = Limits { head_bytes_max: 32 * 1024, headers_max: 256, body_bytes_max: 5_000 * 1024 };
+
+/// Why a connection ended.
+#[derive(Debug, thiserror::Error)]
+enum Ended {
+    #[error("the pool has closed the connection")]
+    Closed,
+    #[error("the connection has failed: {0}")]
+    Failed(Closed),
+}
+
+struct Connection {
+    flow: Flow<Stream>,
+    outgoing: Arc<Outgoing>,
+    local: String,
+    /// The messages of one turn of the flow. It reads on only when they are taken.
+    received: VecDeque<Box<Message>>,
+    closed: Option<Closed>,
+}
+
+impl Connection {
+    pub fn new(stream: Stream) -> Self {
+        let local = stream.local_address().map_or_else(|| "localhost".to_owned(), |address| address.to_string());
+        let outgoing = Arc::<Outgoing>::default();
+        let peer = stream.remote_address();
+        let flow =
+            Flow::new(stream, outgoing.clone(), FlowOptions { limits: LIMITS, head_timeout_ms: TIMER_F_MS }, peer);
+        Self { flow, outgoing, local, received: VecDeque::new(), closed: None }
+    }
+
+    /// Our `host:port`, for Via and Contact.
+    pub fn local(&self) -> String {
+        self.local.clone()
+    }
+
+    /// Sends when [`Self::next`] is polled.
+    pub fn send(&mut self, bytes: &[u8]) {
+        self.outgoing.push(Bytes::copy_from_slice(bytes));
+    }
+
+    /// The next message. Sends at the same time. It can be dropped at any await without loss.
+    pub async fn next(&mut self) -> Result<Box<Message>, Ended> {
+        poll_fn(|cx| {
+            if self.received.is_empty() && self.closed.is_none() {
+                let polled = self.flow.poll(cx, &mut |event| {
+                    if let Event::Received(message) = event {
+                        self.received.push_back(message);
+                    }
+                });
+                if let Poll::Ready(closed) = polled {
+                    self.closed = Some(closed);
+                }
+            }
+            if let Some(message) = self.received.pop_front() {
+                return Poll::Ready(Ok(message));
+            }
+            match self.closed.take() {
+                Some(Closed::ByPeer) => Poll::Ready(Err(Ended::Closed)),
+                Some(closed) => Poll::Ready(Err(Ended::Failed(closed))),
+                None => Poll::Pending,
+            }
+        })
+        .await
+    }
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Progress {
+    /// When the connection that is down is tried again.
+    pub next_attempt: Option<Instant>,
+    pub delayed: Option<Delayed>,
+}
+
+/// Clones share one state.
+#[derive(Clone, Debug, Default)]
+pub struct Control {
+    /// By the pool's name.
+    progress: Arc<Mutex<BTreeMap<String, Progress>>>,
+    retries: watch::Sender<()>,
+}
+
+impl Control {
+    pub(crate) fn progress(&self, pool: &str) -> Progress {
+        self.progress.lock().get(pool).cloned().unwrap_or_default()
+    }
+
+    /// Ends the pauses of all connections and people.
+    pub(crate) fn retry(&self) {
+        self.retries.send_replace(());
+    }
+
+    fn retries(&self) -> watch::Receiver<()> {
+        self.retries.subscribe()
+    }
+
+    fn update(&self, pool: &str, change: impl FnOnce(&mut Progress)) {
+        change(self.progress.lock().entry(pool.to_owned()).or_default());
+    }
 }

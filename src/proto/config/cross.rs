@@ -4,9 +4,8 @@ use std::collections::HashMap;
 
 use super::address::Security;
 use super::problem::Diagnostic;
-use super::profile::PROFILES_MAX;
 use super::reader::Lines;
-use super::sip::TlsVersion;
+use super::sip::{PROFILES_MAX, TlsVersion};
 use super::{Config, ListenAddress, Network, TrunkPeer};
 
 /// Most SIP listeners of a node.
@@ -18,13 +17,13 @@ pub(super) fn check(config: &Config, lines: &Lines, reported: &[Diagnostic]) -> 
     listeners(config, &mut found);
     peers(config, &mut found);
     tls(config, &mut found);
-    super::links::check(config, lines, &mut found);
+    super::cti::check(config, lines, &mut found);
     super::dial_plan::check(config, &mut found);
-    super::voters::check(config, &mut found);
+    super::cluster::check(config, &mut found);
     super::admin::check(config, &mut found);
     super::active_directory::check(config, lines, &mut found);
     super::phone_page::check(config, &mut found);
-    super::front_desk::check_front_desk(config, &mut found);
+    super::cti::check_front_desk(config, &mut found);
     super::pair_address::check(config, &mut found);
     super::mail::check(&config.mail, &mut found);
     super::presence::check(config, &mut found);

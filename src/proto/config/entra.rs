@@ -2,8 +2,8 @@
 
 use std::path::PathBuf;
 
-use super::http_url::HttpUrl;
 use super::problem::Diagnostic;
+use super::proxy::HttpUrl;
 use super::secret::SecretSource;
 
 #[derive(Clone, Debug)]

@@ -6,9 +6,8 @@ use lettre::message::Mailbox;
 
 use super::address::{Host, is_loopback};
 use super::entra::{EntraApplication, usual_sign_in_url};
-use super::http_url::HttpUrl;
 use super::problem::Diagnostic;
-use super::proxy::ProxyKeys;
+use super::proxy::{HttpUrl, ProxyKeys};
 use super::reader::settings;
 use super::secret::SecretSource;
 use super::value::choice;

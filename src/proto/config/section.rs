@@ -5,21 +5,18 @@ use std::path::{Path, PathBuf};
 use super::active_directory::ActiveDirectory;
 use super::address::HepAddress;
 use super::admin::Admin;
-use super::backup::Backup;
-use super::calls::Calls;
+use super::calls::{Calls, History};
 use super::cluster::{Cluster, VoterRole};
 use super::cti::Cti;
 use super::dial_plan::DialPlan;
-use super::history::History;
 use super::mail::Mail;
 use super::pair_address::PairAddress;
 use super::phone_page::PhonePage;
 use super::presence::Presence;
-use super::profile::Profile;
 use super::proxy::WebServices;
 use super::reader::settings;
 use super::sign_on::SignOn;
-use super::sip::Sip;
+use super::sip::{Profile, Sip};
 use super::teams::Teams;
 use super::text::Encoding;
 use super::trunk::Trunk;
@@ -259,5 +256,19 @@ impl Config {
         }
         self.node.address_socket = folder.join(&self.node.address_socket);
         self.node.data_dir = folder.join(&self.node.data_dir);
+    }
+}
+
+// `[backup]`: the backups that a node writes every night.
+
+settings! {
+    /// A node writes a backup every night. docs/operate/backup.md describes how to restore one.
+    pub struct Backup {
+        /// Folder for the files. Default: `backups` below `[node] data_dir`. Both nodes may use the same one.
+        folder: Option<PathBuf> = None;
+        /// Backups that this node keeps; 0: it writes none.
+        files_max: usize = 7, 0 to 366;
+        /// The hour at which it writes one, in UTC.
+        hour_utc: u32 = 2, 0 to 23;
     }
 }

@@ -4,9 +4,8 @@ use std::path::PathBuf;
 
 use super::Config;
 use super::entra::{EntraApplication, service_url_diagnostic, usual_sign_in_url};
-use super::http_url::HttpUrl;
 use super::problem::Diagnostic;
-use super::proxy::ProxyKeys;
+use super::proxy::{HttpUrl, ProxyKeys};
 use super::reader::settings;
 use super::secret::SecretSource;
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use super::address::{Host, ListenAddress, Network, Security, is_loopback};
-use super::pool_address::PoolAddress;
+use super::presence::PoolAddress;
 use super::problem::Diagnostic;
 use super::reader::settings;
 use super::secret::SecretSource;

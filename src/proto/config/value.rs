@@ -6,13 +6,12 @@ use std::path::PathBuf;
 use toml::Spanned;
 use toml::de::DeValue;
 
+use super::active_directory::LdapAddress;
 use super::address::{CtiAddress, HepAddress, Host, ListenAddress, Network, PeerName};
 use super::astdb::AstDb;
-use super::field::{Field, Kind};
-use super::http_url::HttpUrl;
-use super::ldap_address::LdapAddress;
-use super::pool_address::PoolAddress;
-use super::reader::{Input, Key, Setting};
+use super::presence::PoolAddress;
+use super::proxy::HttpUrl;
+use super::reader::{Field, Input, Key, Kind, Setting};
 use super::text::Encoding;
 
 /// Elements a list may have.
@@ -238,8 +237,8 @@ macro_rules! choice {
         }
 
         impl $crate::config::reader::Setting for $name {
-            fn field() -> $crate::config::field::Field {
-                use $crate::config::field::{Field, Kind};
+            fn field() -> $crate::config::reader::Field {
+                use $crate::config::reader::{Field, Kind};
                 Field { choices: vec![$($word),*], ..Field::of(Kind::Choice) }
             }
 

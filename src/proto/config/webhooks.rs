@@ -3,9 +3,8 @@
 use std::path::PathBuf;
 
 use super::Config;
-use super::http_url::HttpUrl;
 use super::problem::Diagnostic;
-use super::proxy::ProxyKeys;
+use super::proxy::{HttpUrl, ProxyKeys};
 use super::reader::settings;
 use super::secret::SecretSource;
 use super::value::choice;

@@ -1,10 +1,11 @@
 //! Everything that a session can request from outside: a closed list.
 
+use serde::{Deserialize, Serialize};
+
 use super::appearance::Appearance;
 use super::input::FlowId;
 use crate::csta::{Failure, Service};
 use crate::id::Timestamp;
-use crate::machine::service_request::RequestId;
 use crate::sip::Message;
 
 /// Effects are carried out in order, after the record is committed.
@@ -151,4 +152,25 @@ impl Note {
             Self::CommandFailed { .. } => "command_failed",
         }
     }
+}
+
+// Service requests of a session to its link, and how they fail.
+
+/// Identifies a service that a session requests from its link; unique within the session. The record holds it
+/// while a client's service is open.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct RequestId(pub u64);
+
+/// Why a service has no outcome.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
+pub enum LinkFailed {
+    /// Definite: the link was down or full, and the PBX never received the service.
+    #[error("the CTI link did not accept the service")]
+    NotSent,
+    /// Unresolved: the link was lost after sending; ask for a snapshot.
+    #[error("the CTI link was lost before the PBX answered")]
+    Lost,
+    /// Unresolved: no answer by the deadline.
+    #[error("the PBX did not answer in time")]
+    TimedOut,
 }

@@ -5,9 +5,9 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::appearance::Appearance;
+use super::effect::{LinkFailed, RequestId};
 use super::transaction::fingerprint;
 use crate::csta::{Event, Features, Outcome};
-use crate::machine::service_request::{LinkFailed, RequestId};
 use crate::sip::Message;
 
 /// Identifies a flow (one TCP or TLS connection) on this node. It is not part of a

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use super::call_journal::result::{CallFailure, CallResult};
+use super::call_journal::{CallFailure, CallResult};
 use super::dial_plan::Origin;
 use super::number::Numbers;
 use super::party::uncertain;

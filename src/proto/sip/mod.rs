@@ -9,27 +9,19 @@
 
 pub mod dialog;
 mod header;
-mod latin1;
-mod length;
-mod malformed;
 mod message;
 pub mod multipart;
-mod name_addr;
 mod parse;
 mod reply;
-mod status;
 pub mod stream;
 mod text;
 pub mod transaction;
 mod uri;
-mod via;
 mod view;
 
 pub use header::{Headers, long_form};
-pub use malformed::Malformed;
 pub use message::{Message, StartLine};
-pub use name_addr::NameAddr;
-pub use status::reason_of;
-pub use uri::Uri;
-pub use via::Via;
-pub use view::CSeq;
+pub use parse::Malformed;
+pub use reply::reason_of;
+pub use uri::{NameAddr, Uri};
+pub use view::{CSeq, Via};

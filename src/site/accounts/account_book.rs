@@ -11,7 +11,7 @@ use lyncpin_proto::machine::directory::USERS_MAX;
 use lyncpin_proto::machine::person_id::{Address, PersonId};
 use serde::{Deserialize, Serialize};
 
-use super::domain_check::DomainRole;
+use super::domain_groups::DomainRole;
 
 /// The most accounts that may use the admin page. Accounts with the role `user` have the limit of the user list.
 const ACCOUNTS_MAX: usize = 200;

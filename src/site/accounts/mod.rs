@@ -2,13 +2,10 @@
 //! [`routes`] signs people in to the admin page and manages accounts.
 
 pub mod account_book;
-pub mod domain_check;
-mod domain_groups;
-mod domain_probe;
+pub(crate) mod domain_groups;
 pub(crate) mod domain_sign_ins;
 pub(crate) mod local_password;
 pub(crate) mod names;
-pub mod page_refusal;
 pub(crate) mod phone_access;
 pub(crate) mod phone_holders;
 pub mod phone_problem;
@@ -32,7 +29,7 @@ use lyncpin_users::UserList;
 use tokio::time::sleep;
 
 use self::domain_groups::{DomainGroups, follow_groups};
-use self::domain_probe::DomainProbe;
+use self::domain_sign_ins::DomainProbe;
 use self::names::Names;
 use self::records::SiteAccounts;
 use crate::people::People;

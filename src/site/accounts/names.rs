@@ -15,7 +15,7 @@ use tokio::sync::Mutex;
 
 use super::Accounts;
 use super::account_book::{Account, AccountBook};
-use super::page_refusal::PageRefusal;
+use super::phone_problem::PageRefusal;
 
 /// The part of a person's entry that an account's name has fitted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

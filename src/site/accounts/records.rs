@@ -5,11 +5,10 @@ use std::sync::Arc;
 
 use lyncpin_admin::{ApiError, Backend, Refusal};
 use lyncpin_node::clock::now_ms;
-use lyncpin_node::store::Records;
-use lyncpin_node::store::contents::Contents;
+use lyncpin_node::store::changes::Contents;
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_node::store::site::{Edit, EditError};
-use lyncpin_node::store::{Record, Unreadable, part_of};
+use lyncpin_node::store::{Record, Records, Unreadable, part_of};
 use lyncpin_proto::machine::transaction::fingerprint;
 use parking_lot::Mutex;
 

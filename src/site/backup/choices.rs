@@ -6,12 +6,12 @@ use std::sync::Arc;
 use lyncpin_node::actor::personal_phone::{PREFIX, key};
 use lyncpin_node::store::site::{Edit, EditError};
 use lyncpin_node::store::{Record, Records, part_of};
+use lyncpin_proto::machine::api_token::{TokenRefusal, Tokens};
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::personal_phone::UserProfile;
 use lyncpin_proto::machine::restore::{Skip, Tally};
 
 use super::people::SavedPeople;
-use super::tokens::{self, IsRevoked};
 use crate::migration::has_missed_calls;
 
 /// Records in one change.
@@ -126,11 +126,52 @@ fn merged(present: Option<&UserProfile>, saved: &UserProfile, is_revoked: &IsRev
         phone.favourites = saved.favourites.clone();
     }
     phone.provided = phone.provided.or_else(|| saved.provided.clone());
-    tokens::merge(&mut phone.tokens, &saved.tokens, is_revoked, Tally::default());
+    merge(&mut phone.tokens, &saved.tokens, is_revoked, Tally::default());
 
     if phone != *present {
         return Ok(phone);
     }
     let has_other_choice = saved.chosen.is_some() && phone.chosen != saved.chosen;
     Err(if has_other_choice { Skip::Changed } else { Skip::Present })
+}
+
+// Restores the tokens of programs. A token that was revoked after the backup never comes back.
+
+/// Whether this right was removed after the backup.
+pub(super) type IsRevoked = dyn Fn(&str) -> bool + Sync;
+
+/// Restores those of the site.
+pub(super) async fn restore_tokens(
+    records: &Records,
+    saved: Vec<Record>,
+    is_revoked: &IsRevoked,
+) -> Result<Tally, EditError<!>> {
+    let mut tally = Tally::default();
+    for record in saved {
+        let Ok(saved) = part_of::<Tokens, Tokens>(&record) else {
+            tally.skip(Skip::Unreadable, &record.key);
+            continue;
+        };
+        let before = tally.clone();
+        let decide = |present: Option<&Tokens>| {
+            let mut tokens = present.cloned().unwrap_or_default();
+            tally = merge(&mut tokens, &saved, is_revoked, before.clone());
+            Ok(Edit::Put(tokens))
+        };
+        records.edit(&record.key, decide).await?;
+    }
+    Ok(tally)
+}
+
+pub(super) fn merge(tokens: &mut Tokens, saved: &Tokens, is_revoked: &IsRevoked, mut tally: Tally) -> Tally {
+    for token in saved.all.iter().filter(|token| !is_revoked(&token.right())) {
+        let is_present = tokens.find(&token.id).is_some();
+        match tokens.add(token) {
+            Ok(()) if is_present => tally.skip(Skip::Present, &token.name),
+            Ok(()) => tally.restored += 1,
+            Err(TokenRefusal::Limit) => tally.skip(Skip::Limit, &token.name),
+            Err(TokenRefusal::Name | TokenRefusal::NameTaken) => tally.skip(Skip::Changed, &token.name),
+        }
+    }
+    tally
 }

@@ -24,35 +24,47 @@ mod contents;
 mod history;
 pub(crate) mod nightly;
 mod people;
-mod questions;
 mod recovery_key;
 mod report;
 mod restore;
-pub mod routes;
-mod saved_site;
 mod sessions;
 mod settings;
 mod store_mark;
-mod tokens;
 pub mod view;
 mod webhooks;
 
 use std::error::Error;
+use std::io;
 use std::sync::Arc;
 
+use axum::body::{Body, HttpBody};
+use axum::extract::{Query, State};
+use axum::http::{StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use axum::{Extension, Json};
+use futures_util::{StreamExt, TryStreamExt};
 use lyncpin_admin::feature::{Context, Feature};
-use lyncpin_admin::{ApiError, ServiceView};
+use lyncpin_admin::http::{AuditDetail, ErrorBody, error_response};
+use lyncpin_admin::routes::audit::Audit;
+use lyncpin_admin::routes::openapi::{Failed, Refused};
+use lyncpin_admin::routes::state::{AdminState, Shared};
+use lyncpin_admin::routes::table::{Access, RouteTable};
+use lyncpin_admin::{ApiError, Refusal, ServiceView};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_node::store::backup::{self, Snapshot};
+use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_node::supervision::spec::ChildSpec;
 use lyncpin_proto::alert::Alert;
 use lyncpin_proto::config::{Config, Diagnostic};
+use lyncpin_proto::machine::access::Role;
 use lyncpin_users::feature::Users;
 use lyncpin_users::identity::RegistryAccess;
+use utoipa_axum::routes;
 
+pub use self::contents::SavedSite;
 use self::nightly::NightlyBackups;
-pub use self::saved_site::SavedSite;
+use self::view::{RestoreTerms, RestoredView};
 use crate::accounts::Accounts;
 use crate::accounts::records::SiteAccounts;
 use crate::page_certificate::PageCertificate;
@@ -156,4 +168,66 @@ impl Backups {
         let (snapshot, _) = snapshot(&self.node).await;
         spawn_blocking(|| backup::write(snapshot)).await.map_err(ApiError::failed)
     }
+}
+
+// `GET /api/v1/backup` and `POST /api/v1/restore`.
+
+/// Limit for a file that is read in parts.
+const FILE_BYTES_MAX: u64 = 1024 * 1024 * 1024;
+
+pub fn declare(table: &mut RouteTable<AdminState>) {
+    table.add(
+        routes!(download),
+        Access::Secrets,
+        Audit::Download("downloaded a backup, which has the hashes of passwords"),
+    );
+    recovery_key::declare(table);
+    table.add(routes!(restore), Role::Administrator, Audit::DetailedChange("restored a backup"));
+}
+
+/// All records, as they are at one moment, and the changes in the history.
+#[utoipa::path(
+    get, path = "/api/v1/backup", operation_id = "backup", tag = "Look",
+    responses(
+        (
+            status = 200,
+            body = serde_json::Value,
+            content_type = "application/octet-stream",
+            description = "A file for restore.",
+        ),
+        Refused,
+        Failed,
+    ),
+)]
+async fn download(State(state): Shared) -> Result<Response, ApiError> {
+    let backend = state.backend();
+    let bytes = match backend.feature::<Backups>() {
+        Ok(backups) => backups.backup_file().await?,
+        // A witness has the records, too.
+        Err(_) => backend.feature::<ClusterNode>()?.backup().await.map_err(ApiError::failed)?,
+    };
+    Ok(([(header::CONTENT_TYPE, "application/octet-stream")], bytes).into_response())
+}
+
+/// Add all data of a backup that is missing here, except sign-ins, and use its settings where they were not changed here.
+#[utoipa::path(
+    post, path = "/api/v1/restore", operation_id = "restore", tag = "Act",
+    params(RestoreTerms),
+    request_body(content = serde_json::Value, content_type = "application/octet-stream"),
+    responses(
+        (status = 200, body = RestoredView, description = "It was done."),
+        Refused,
+        (status = 413, body = ErrorBody, description = "The file is too long."),
+        Failed,
+    ),
+)]
+async fn restore(State(state): Shared, Query(terms): Query<RestoreTerms>, body: Body) -> Result<Response, ApiError> {
+    if body.size_hint().lower() > FILE_BYTES_MAX {
+        let reason = format!("nothing was restored: a backup has at most {} MiB; check the file", FILE_BYTES_MAX >> 20);
+        return Ok(error_response(StatusCode::PAYLOAD_TOO_LARGE, reason));
+    }
+    let limited = Body::new(http_body_util::Limited::new(body, FILE_BYTES_MAX as usize));
+    let parts = limited.into_data_stream().map_err(io::Error::other).boxed();
+    let restored = state.backend().feature_or::<Backups>(Refusal::TakesNoBackup)?.restore_file(parts, terms).await?;
+    Ok((Extension(AuditDetail(restored.done.done.clone())), Json(restored)).into_response())
 }

@@ -4,13 +4,15 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use lyncpin_node::calls::PhoneCall;
-use lyncpin_node::store::Record;
 use lyncpin_node::store::site::{Edit, EditError};
+use lyncpin_node::store::{Record, part_of};
 use lyncpin_proto::machine::person_id::{Address, PersonId};
 use lyncpin_proto::machine::restore::Skip;
+use lyncpin_users::identity::IdentityConflict;
+use lyncpin_users::{UserList, UserRefused, waiting};
 
-use super::tokens::IsRevoked;
-use crate::migration::ConvertedRecord;
+use super::choices::IsRevoked;
+use crate::migration::{ConvertedRecord, held_import};
 use crate::people::binding::right_of;
 use crate::people::machine::{AddressRecord, RegisteredPerson, State};
 use crate::people::register::{PersonRegistry, key};
@@ -174,4 +176,31 @@ fn rebound(present: &AddressRecord, saved: &AddressRecord) -> Edit<ConvertedReco
 
 fn lacks_binding(present: &AddressRecord, saved: &AddressRecord) -> bool {
     present.person.subject.is_none() && saved.person.subject.is_some()
+}
+
+// Restores the open questions of imports, whose rows exist nowhere else.
+//
+// A question returns only together with its person, because it may have been answered otherwise. The review asks again
+// about the users file and Active Directory.
+
+/// Call it after the registry is restored, and before the users are.
+pub(super) async fn restore_questions(
+    list: &UserList,
+    registry: &PersonRegistry,
+    saved: &[Record],
+) -> Result<(), UserRefused> {
+    let mut conflicts = Vec::new();
+    for record in saved {
+        if let Ok(conflict) = part_of::<IdentityConflict, IdentityConflict>(record)
+            && conflict.is_of_import()
+            && registry.address_record(&conflict.address).person.state == State::Restored
+        {
+            conflicts.push(conflict);
+        }
+    }
+    if conflicts.iter().any(|conflict| conflict.is_held_back) {
+        held_import::restore(list, &registry.0, saved).await?;
+    }
+    waiting::add_conflicts(list, &[], &conflicts).await?;
+    Ok(())
 }

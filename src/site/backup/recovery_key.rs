@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use axum::Json;
 use axum::extract::{Path, State};
-use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
+use lyncpin_admin::http::{JsonBody, RequestBody};
 use lyncpin_admin::routes::audit::Audit;
-use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
+use lyncpin_admin::routes::openapi::{Executed, Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::{Access, RouteTable};
 use lyncpin_admin::{ApiError, Done, Role};

@@ -4,7 +4,7 @@ use lyncpin_admin::Done;
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::restore::Tally;
 use lyncpin_proto::machine::transaction::fingerprint;
-use lyncpin_proto::text::plural::counted;
+use lyncpin_proto::text::counted;
 use lyncpin_users::files::is_generated;
 
 use super::settings;

@@ -18,12 +18,12 @@ use lyncpin_users::UserList;
 use lyncpin_users::files::is_generated;
 
 use super::contents::Contents;
-use super::people::SavedPeople;
+use super::people::{self, SavedPeople};
 use super::report::Report;
 use super::view::{BackupParts, RestoreTerms, RestoredView};
 use super::{
-    Backups, RestoreRefusal, accounts, call_backs, choices, history, interrupted, questions, sessions, settings,
-    tokens, unreadable, webhooks,
+    Backups, RestoreRefusal, accounts, call_backs, choices, history, interrupted, sessions, settings, unreadable,
+    webhooks,
 };
 use crate::accounts::account_book::AccountBook;
 use crate::accounts::records::{Parts, SiteAccounts};
@@ -181,7 +181,7 @@ impl Backups {
         });
         records.add_removals(&saved_removals).await.map_err(interrupted)?;
         people.restore().await.map_err(interrupted)?;
-        questions::restore_questions(list, &registry, &contents.conflicts).await.map_err(interrupted)?;
+        people::restore_questions(list, &registry, &contents.conflicts).await.map_err(interrupted)?;
         report.accounts = accounts::restore(&target.accounts, &book, &people, &is_removed).await?;
         // Before the people's records, whose older missed calls would be converted a second time.
         report.call_backs =
@@ -194,7 +194,7 @@ impl Backups {
             report.call_backs.restored += self.people.restore_missed_calls(with_calls).await.map_err(interrupted)?;
         }
         report.tokens =
-            tokens::restore_tokens(records, take(&mut contents.tokens), &is_revoked).await.map_err(interrupted)?;
+            choices::restore_tokens(records, take(&mut contents.tokens), &is_revoked).await.map_err(interrupted)?;
         report.contacts = self.users.restore_contacts(list, take(&mut contents.contacts), is_removed.clone()).await?;
         report.users = list.restore(take(&mut contents.users), is_removed).await.map_err(interrupted)?;
         if !terms.dry_run {

@@ -20,10 +20,10 @@ use serde_json::{Value, json};
 use super::register::ADDRESS;
 use super::{all_with_names, rewrite, strip, with_names};
 use crate::people::People;
-use crate::people::disputed_calls::PassedCalls;
 use crate::people::lync_access::people_at;
 use crate::people::machine::{AWAY_MS_MAX, AddressRecord};
 use crate::people::register::{PREFIX, key};
+use crate::people::undo::PassedCalls;
 
 /// The member of an address's record that has them.
 const MEMBER: &str = "kept_calls";

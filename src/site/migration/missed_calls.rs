@@ -6,8 +6,7 @@
 //! ```
 
 use lyncpin_proto::machine::call_back::CallBack;
-use lyncpin_proto::machine::call_journal::PhoneCall;
-use lyncpin_proto::machine::call_journal::result::CallResult;
+use lyncpin_proto::machine::call_journal::{CallResult, PhoneCall};
 use lyncpin_proto::machine::tel::Tel;
 use lyncpin_proto::machine::transaction::fingerprint;
 use serde::Deserialize;

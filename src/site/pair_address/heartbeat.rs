@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
 
-use lyncpin_cluster::timers::Timers;
+use lyncpin_cluster::raft::Timers;
 use lyncpin_node::runtime::spawn_blocking;
 use socket2::{Domain, SockAddr, Socket, Type};
 

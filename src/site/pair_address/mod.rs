@@ -24,12 +24,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use lyncpin_admin::NotReady;
 use lyncpin_admin::feature::{Context, Feature};
 use lyncpin_admin::view::WayInView;
-use lyncpin_admin::{Backend, ServiceView, health_checks};
+use lyncpin_admin::{Backend, NotReady, ServiceView, health_checks};
 use lyncpin_cluster::dns;
-use lyncpin_cluster::timers::Timers;
+use lyncpin_cluster::raft::Timers;
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::runtime::polls;
 use lyncpin_node::store::cluster_node::{ClusterNode, timers_of};

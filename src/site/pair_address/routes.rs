@@ -3,11 +3,11 @@
 use axum::Json;
 use axum::extract::State;
 use lyncpin_admin::routes::audit::Audit;
-use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
+use lyncpin_admin::routes::openapi::{Executed, Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
-use lyncpin_admin::view::role::Role;
 use lyncpin_admin::{ApiError, Done};
+use lyncpin_proto::machine::access::Role;
 use utoipa_axum::routes;
 
 use super::rehearsal::{FailoverTest, RehearsalView};

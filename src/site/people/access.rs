@@ -10,7 +10,7 @@ use lyncpin_node::runtime::run_blocking;
 use lyncpin_proto::machine::api_token::{ApiToken, TokenScope};
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::personal_phone::{PhoneAccount, UserProfile};
-use lyncpin_proto::text::plural::counted;
+use lyncpin_proto::text::counted;
 use serde::Serialize;
 use utoipa::ToSchema;
 

@@ -15,7 +15,7 @@ use std::time::Instant;
 use lyncpin_admin::feature::{Context, Feature};
 use lyncpin_node::actor::messages::SessionNotice;
 use lyncpin_node::actor::node::Node;
-use lyncpin_node::actor::node::recent_attempts::is_own_client;
+use lyncpin_node::actor::node::refusals::is_own_client;
 use lyncpin_node::actor::record;
 use lyncpin_node::runtime::{polls, run_blocking};
 use lyncpin_node::store::{Records, part_of};

@@ -9,7 +9,7 @@ use lyncpin_users::identity::Description;
 use serde::{Deserialize, Serialize};
 
 use super::binding::Binding;
-use super::disputed_calls::DisputedCalls;
+use super::undo::DisputedCalls;
 
 /// The account, calls and favourites of a missing person are kept for this long.
 pub(crate) const AWAY_MS_MAX: u64 = 7 * 24 * 3_600_000;

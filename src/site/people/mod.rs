@@ -12,11 +12,8 @@
 
 pub(crate) mod access;
 pub(crate) mod binding;
-mod columns;
-pub(crate) mod disputed_calls;
 mod endings;
 mod following;
-mod for_history;
 mod imports;
 pub(crate) mod invitations;
 mod last_administrator;
@@ -32,7 +29,7 @@ mod rights;
 pub mod routes;
 #[cfg(test)]
 mod tests;
-mod undo;
+pub(crate) mod undo;
 mod yielding;
 
 use std::collections::BTreeMap;
@@ -55,7 +52,7 @@ use lyncpin_users::{InUse, UserList};
 use tokio::time::{sleep, timeout_at};
 use tracing::{debug, warn};
 
-use self::for_history::PeopleForHistory;
+use self::register::PeopleForHistory;
 pub use self::register::PersonRegistry;
 use self::review::LastReview;
 use self::rights::Rights;

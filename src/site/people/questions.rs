@@ -6,7 +6,7 @@ use lyncpin_admin::{ApiError, Done};
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::machine::person_id::{Address, PersonId};
-use lyncpin_proto::text::plural::counted;
+use lyncpin_proto::text::counted;
 use lyncpin_users::identity::{Answer, Answers, IdentityConflict, Kind, QuestionsView, WaitingRows, summary};
 use lyncpin_users::source_rows::{self, SourceRow};
 use lyncpin_users::{api_error, waiting};

@@ -15,15 +15,17 @@ use lyncpin_node::store::site::{Edit, EditError};
 use lyncpin_proto::machine::directory::UserIndex;
 use lyncpin_proto::machine::person_id::{Address, PersonId};
 use lyncpin_proto::machine::personal_phone::UserProfile;
+use lyncpin_proto::machine::transaction::fingerprint;
+use lyncpin_proto::machine::user_list::Source;
 use lyncpin_users::identity::{Extent, IdentityConflict, InheritedData, Kind, held_back};
+use lyncpin_users::source_rows::{self, SourceRow};
 use lyncpin_users::waiting::{self, Mask};
-use lyncpin_users::{UserList, api_error, source_rows};
+use lyncpin_users::{UserList, api_error};
 use tracing::{error, info};
 
 use super::People;
 use super::access::Comeback;
 use super::binding::Binding;
-use super::columns::Columns;
 use super::following::follow;
 use super::leavers::missing_exceptions;
 use super::machine::{AddressRecord, State};
@@ -551,5 +553,44 @@ impl People {
             self.registry.0.edit_all(&keys, decide).await.map_err(ApiError::failed)?;
         }
         Ok(())
+    }
+}
+
+// Notices that a whole column of keys has changed in the users file, of whose people the registry knows only a few.
+//
+// A value counts as replaced if it has gone and another one has come. Rows that are only added or only removed do not count.
+
+/// The sorted hashes of the addresses and of the employee ids in the users file.
+#[derive(Default)]
+pub(super) struct Columns([Vec<u64>; 2]);
+
+impl Columns {
+    pub fn read(list: &UserList) -> Self {
+        let mut columns = Self::default();
+        for SourceRow { user, employee_id, .. } in source_rows::read_from(list, Source::File) {
+            let cells = [user.appearance.sip, employee_id.unwrap_or_default()];
+            for (column, cell) in columns.0.iter_mut().zip(cells).filter(|(_, cell)| !cell.is_empty()) {
+                column.push(fingerprint(cell.as_bytes()));
+            }
+        }
+        for column in &mut columns.0 {
+            column.sort_unstable();
+            column.dedup();
+        }
+        columns
+    }
+
+    pub fn people_count(&self) -> usize {
+        self.0[0].len()
+    }
+
+    /// The most values that `next` has replaced in one column.
+    pub fn replaced_in(&self, next: &Self) -> usize {
+        let mut most = 0;
+        for (before, now) in self.0.iter().zip(&next.0) {
+            let kept = before.iter().filter(|hash| now.binary_search(hash).is_ok()).count();
+            most = most.max(before.len().min(now.len()) - kept);
+        }
+        most
     }
 }

@@ -12,7 +12,7 @@ use lyncpin_node::actor::personal_phone;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::config::Config;
-use lyncpin_proto::config::front_desk::EVERYONE;
+use lyncpin_proto::config::cti::EVERYONE;
 use lyncpin_proto::machine::person_id::Address;
 use parking_lot::Mutex;
 use serde::Serialize;
@@ -21,7 +21,7 @@ use utoipa::ToSchema;
 use super::People;
 use super::machine::AddressRecord;
 use super::register::{PREFIX, PersonRegistry};
-use crate::accounts::page_refusal::PageRefusal;
+use crate::accounts::phone_problem::PageRefusal;
 
 /// The most names in the alert.
 const REPORTED_MAX: usize = 5;

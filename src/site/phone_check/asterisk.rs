@@ -11,7 +11,7 @@ use tokio::sync::mpsc;
 
 use super::conversation::{Conversation, Trouble};
 use super::function::{ANSWER, DO_NOT_DISTURB, FORWARD, SEE, not_offered};
-use super::view::{FunctionView, Works};
+use super::phone_systems::{FunctionView, Works};
 
 /// Findings that can wait to be read: those about the link, or about one phone.
 const FINDINGS_MAX: usize = 64;

@@ -5,7 +5,7 @@ use std::time::Duration;
 use lyncpin_proto::csta::{Event, EventBody, Features, Service};
 
 use super::conversation::{Conversation, ServiceError, Trouble};
-use super::view::{FunctionView, Works};
+use super::phone_systems::{FunctionView, Works};
 
 pub const SEE: &str = "see calls";
 pub const MAKE: &str = "make calls";

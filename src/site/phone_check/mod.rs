@@ -6,19 +6,15 @@ mod asterisk;
 mod caller_form;
 pub mod conversation;
 mod function;
-mod phone_systems;
+pub mod phone_systems;
 pub(crate) mod question;
 pub mod routes;
-mod services;
-mod trial;
-pub mod view;
 
 use std::sync::Arc;
 use std::time::Instant;
 
-use lyncpin_admin::Refusal;
 use lyncpin_admin::feature::{Context, Feature};
-use lyncpin_admin::{self as admin};
+use lyncpin_admin::{self as admin, Refusal};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::node::links::{LinkEntry, LinkMail};
 use lyncpin_node::actor::node::recent_callers::RecentCallers;
@@ -33,7 +29,7 @@ use tokio::sync::{Semaphore, oneshot};
 use self::asterisk::Findings;
 pub use self::function::ANSWER;
 use self::function::functions;
-use self::view::{LinkTestView, PhoneTestView};
+use self::phone_systems::{LinkTestView, PhoneTestView};
 
 /// An administrator's requests to the phone systems.
 pub struct PhoneCheck {
@@ -116,7 +112,7 @@ async fn check_over(
             && caller != phone.as_str()
             && functions.iter().all(|one| one.is_possible())
         {
-            trial::test_call(&mut conversation, caller, phone, &mut functions).await;
+            conversation::test_call(&mut conversation, caller, phone, &mut functions).await;
         }
         found.phones.push(PhoneTestView { phone: phone.clone(), functions });
     }

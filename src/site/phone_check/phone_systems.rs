@@ -4,19 +4,24 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use lyncpin_admin::feature::peers::{AdminRequest, request_all};
+use lyncpin_admin::view::schema::one_of;
 use lyncpin_admin::{ApiError, Done, Trouble};
 use lyncpin_cti::asterisk::{AsteriskDriver, ListOf};
+use lyncpin_node::actor::node::link_status::Results;
 use lyncpin_node::actor::node::links::LinkMail;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_proto::config::{Cti, PhoneSystem};
 use lyncpin_proto::csta::{Failure, Service};
 use lyncpin_proto::machine::number::{Numbers, Source};
 use lyncpin_proto::machine::phone_book::NamedPhone;
+use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
 use tokio::time::timeout;
+use utoipa::ToSchema;
+use utoipa::openapi::ObjectBuilder;
 
-use super::conversation::{self, Conversation};
-use super::view::{ExtensionView, PhoneSystemView, QueueNamesView};
+use super::conversation::{self, Conversation, refusal_at};
 use super::{LinkTests, PhoneCheck, TestRefusal};
 use crate::phone_page::target;
 
@@ -219,6 +224,155 @@ async fn place_call(link: Cti, running: Option<Arc<LinkMail>>, phone: String, ca
     let placed = placing.await;
     conversation.end().await;
     placed
+}
+
+// The results of users' services at each link of the pair.
+
+impl PhoneCheck {
+    pub fn own_services(&self) -> Vec<ServiceResultsView> {
+        let mut views = Vec::new();
+        for (link, _) in &self.link_tests.links {
+            let all = self.node.links.by_name(&link.name).map(|entry| entry.services.all()).unwrap_or_default();
+            for (service, Results { done, refused, unanswered, last_refusal }) in all {
+                let (node, service) = (self.node_name.clone(), service.to_owned());
+                let last_refusal = last_refusal.map(|failure| refusal_at(link, &failure, "of that name"));
+                views.push(ServiceResultsView {
+                    link: link.name.clone(),
+                    node,
+                    service,
+                    done,
+                    refused,
+                    unanswered,
+                    last_refusal,
+                });
+            }
+        }
+        views
+    }
+
+    pub(super) async fn services(&self) -> Vec<ServiceResultsView> {
+        let mut views = self.own_services();
+        if let Some(pair) = &self.pair {
+            let answers = request_all::<Vec<ServiceResultsView>>(pair, &AdminRequest::Services).await;
+            views.extend(answers.into_iter().flat_map(|(_, answer)| answer.unwrap_or_default()));
+        }
+        views.sort_by_cached_key(|view| (view.link.clone(), view.service.clone(), view.node.clone()));
+        views
+    }
+}
+
+// The phone systems of a site, their services, extensions and queues, and the result of their test.
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
+pub struct PhoneSystemView {
+    /// As in a user's entry. `None`: the default one.
+    #[schema(required)]
+    pub system: Option<String>,
+    /// The links that lead to it.
+    pub links: Vec<String>,
+}
+
+/// The queues that a phone system lists.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
+pub struct QueueNamesView {
+    /// The address of the link.
+    pub address: String,
+    /// Their names, as the link's key `queues` takes them.
+    pub queues: Vec<String>,
+}
+
+/// A phone, as its phone system lists it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
+pub struct ExtensionView {
+    pub device: String,
+    pub number: String,
+    /// Empty: the phone system has none.
+    pub name: String,
+    /// The mail address of its mailbox at Asterisk. Empty: there is none, or it is left out.
+    pub mail: String,
+    /// Why that address is left out, in English. Empty: it is not.
+    pub mail_omitted_because: String,
+    /// The name or address of a user who has this phone already.
+    #[schema(required)]
+    pub used_by: Option<String>,
+    /// That user was entered with a name, only this phone and no address, so an import of this row adds `mail`.
+    pub can_add_mail: bool,
+}
+
+/// One service at one link of a node, since that node last started or applied settings.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ServiceResultsView {
+    pub link: String,
+    pub node: String,
+    /// As CSTA names it.
+    pub service: String,
+    pub done: u64,
+    pub refused: u64,
+    pub unanswered: u64,
+    #[schema(required)]
+    pub last_refusal: Option<Trouble>,
+}
+
+/// The test of one link.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct LinkTestView {
+    pub link: String,
+    /// The phone system. `None`: the default one.
+    #[schema(required)]
+    pub system: Option<String>,
+    pub address: String,
+    /// Duration of the login; `None`: it failed.
+    #[schema(required)]
+    pub logged_in_ms: Option<u64>,
+    #[schema(required)]
+    pub trouble: Option<Trouble>,
+    /// Settings that should be changed, although the link serves: one on each line.
+    #[schema(required)]
+    pub advice: Option<String>,
+    pub phones: Vec<PhoneTestView>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct PhoneTestView {
+    pub phone: String,
+    pub functions: Vec<FunctionView>,
+}
+
+/// Whether a function works, and how certain that is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Works {
+    /// It was tried successfully.
+    Yes,
+    /// The phone system lists it as supported.
+    Offered,
+    /// The phone system does not list its services.
+    Unknown,
+    No,
+}
+
+/// Something that users do with their phone: "make calls".
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct FunctionView {
+    /// make calls, answer calls, ...
+    pub name: String,
+    #[schema(schema_with = works)]
+    pub works: Works,
+    /// Without it, Lync cannot be used with this phone.
+    pub is_needed: bool,
+    #[schema(required)]
+    pub trouble: Option<Trouble>,
+}
+
+impl FunctionView {
+    pub fn is_possible(&self) -> bool {
+        self.works != Works::No || !self.is_needed
+    }
+}
+
+fn works() -> ObjectBuilder {
+    one_of(&["yes", "offered", "unknown", "no"])
+        .description(Some("yes: it was tried; offered: the phone system lists it; unknown: it lists nothing."))
 }
 
 #[cfg(test)]

@@ -19,7 +19,7 @@ use tokio::sync::{Notify, OnceCell, watch};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 use tracing::debug;
 
-use super::phone_order::PhoneCommandError;
+use super::orders::PhoneCommandError;
 use super::phone_view::{PhoneStatus, PhoneView};
 use super::view::commands;
 use super::{PhonePage, shared_phone};

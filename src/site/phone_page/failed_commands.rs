@@ -5,7 +5,7 @@ use lyncpin_proto::machine::number::Source;
 use serde_json::json;
 
 use super::PhonePage;
-use super::phone_order::PhoneAction;
+use super::orders::PhoneAction;
 use super::phone_view::PhoneCommand;
 use crate::accounts::phone_problem::PhoneError;
 

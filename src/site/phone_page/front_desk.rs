@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use lyncpin_node::actor::node::desks::{self, Desk};
 use lyncpin_node::actor::personal_phone::key;
 use lyncpin_node::calls::accepts_call_backs;
-use lyncpin_proto::config::front_desk::{EVERYONE, is_dialable};
+use lyncpin_proto::config::cti::{EVERYONE, is_dialable};
 use lyncpin_proto::config::{self, Cti};
 use lyncpin_proto::machine::call_back::Owner;
 use lyncpin_proto::machine::directory::{Appearance, user_hash};

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use lyncpin_node::actor::flow::outbound::open_ahead;
-use lyncpin_node::actor::node::recent_attempts::TEST_AGENT;
+use lyncpin_node::actor::node::refusals::TEST_AGENT;
 use lyncpin_node::actor::node::{Connect, Node};
 use lyncpin_node::actor::worker_threads::WorkerThreads;
 use lyncpin_node::client::{FrontEnd, FrontEndOptions, RccUser, UserOptions};

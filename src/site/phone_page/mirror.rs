@@ -12,8 +12,8 @@ use tokio::sync::{Notify, watch};
 use tokio::time::{sleep, timeout};
 
 use super::PhonePage;
-use super::peer::{PeerError, Request};
-use super::phone_order::NodeTime;
+use super::home::{PeerError, Request};
+use super::orders::NodeTime;
 use super::phone_view::{PhoneStatus, PhoneView};
 
 /// Changes that the home node remembers. A node that has missed more reads all its views again.

@@ -1,8 +1,6 @@
 //! The phone page: its listeners and routes, who may use it, the phone that each person has chosen, a client for each
 //! person, and the tokens of programs.
 
-mod after_answer;
-mod api_token;
 mod appearances;
 mod call_backs;
 mod client;
@@ -13,14 +11,11 @@ mod feed;
 mod fetching;
 mod front_desk;
 mod holders;
-mod home;
+pub mod home;
 mod inner;
 mod mirror;
 mod orders;
-mod own_contacts;
-pub mod peer;
 mod people;
-pub mod phone_order;
 pub mod phone_view;
 mod provided;
 mod readers;
@@ -30,7 +25,6 @@ pub mod server;
 mod shared_phone;
 pub mod site_tokens;
 pub(crate) mod target;
-pub mod token_view;
 pub mod tokens;
 mod view;
 
@@ -51,7 +45,7 @@ use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::{spawn_blocking, spawn_task};
 use lyncpin_node::supervision::spec::ChildSpec;
 use lyncpin_proto::config::Cti;
-use lyncpin_proto::config::crm_url::CrmUrl;
+use lyncpin_proto::config::phone_page::CrmUrl;
 use lyncpin_proto::machine::access::{Action, PersonStatus};
 use lyncpin_proto::machine::api_token::TokenScope;
 use lyncpin_proto::machine::call_back::Owner;

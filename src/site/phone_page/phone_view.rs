@@ -1,6 +1,6 @@
 //! The data of the phone page, and what it can request.
 
-use lyncpin_proto::machine::call_journal::result::CallFailure;
+use lyncpin_proto::machine::call_journal::CallFailure;
 use lyncpin_proto::machine::personal_phone::Choice;
 use lyncpin_users::phone_book_view::PhoneState;
 use serde::{Deserialize, Serialize};

@@ -12,18 +12,16 @@ use lyncpin_admin::ApiError;
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::store::site::EditError;
 use lyncpin_proto::machine::person_id::Address;
-use lyncpin_proto::machine::personal_phone::UserProfile;
-use lyncpin_proto::machine::personal_phone::provided::Provided;
+use lyncpin_proto::machine::personal_phone::{Provided, UserProfile};
 use lyncpin_users::active_directory::{DomainAccounts, NameKind, Person};
 use tracing::info;
 
 use super::PhonePage;
 use crate::accounts::names::Fit;
-use crate::accounts::page_refusal::PageRefusal;
-use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode};
+use crate::accounts::phone_problem::{PageRefusal, PhoneError, PhoneErrorCode};
 use crate::people::binding::{Binding, Claimant};
 use crate::people::machine::AddressRecord;
-use crate::sign_on::account::{ProviderAccount, name_kind, usable};
+use crate::sign_on::subjects::{ProviderAccount, name_kind, usable};
 use crate::sign_on::{SignOn, SignOnReturn};
 
 pub(super) struct ProvidedPerson {

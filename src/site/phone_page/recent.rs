@@ -4,8 +4,7 @@ use std::cmp::Reverse;
 
 use lyncpin_node::calls::PhoneCall;
 use lyncpin_proto::machine::call_back::{CORRECTION_MS, CallBack, Owner};
-use lyncpin_proto::machine::call_journal::RECENT_MAX;
-use lyncpin_proto::machine::call_journal::result::CallResult;
+use lyncpin_proto::machine::call_journal::{CallResult, RECENT_MAX};
 use lyncpin_proto::machine::device::is_same_number;
 use lyncpin_proto::machine::dial_plan::{DialPlan, Origin, is_uncertain};
 use lyncpin_proto::machine::directory::Appearance;

@@ -5,7 +5,7 @@
 use std::time::Duration;
 
 use lyncpin_admin::ApiError;
-use lyncpin_node::actor::node::recent_attempts::PAGE_AGENT;
+use lyncpin_node::actor::node::refusals::PAGE_AGENT;
 use lyncpin_node::actor::personal_phone::users_of_phone;
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::logging::AUDIT;
@@ -17,8 +17,7 @@ use tokio::time::{sleep, timeout};
 use tracing::info;
 
 use super::PhonePage;
-use super::home::Location;
-use super::peer::Request;
+use super::home::{Location, Request};
 use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode};
 
 /// The longest wait until the former person's session has ended.

@@ -3,18 +3,16 @@
 use axum::extract::{Path, State};
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
-use lyncpin_admin::http::json_body::JsonBody;
-use lyncpin_admin::http::response::AuditDetail;
+use lyncpin_admin::http::{AuditDetail, JsonBody};
 use lyncpin_admin::routes::audit::Audit;
-use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
+use lyncpin_admin::routes::openapi::{Executed, Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
-use lyncpin_admin::view::role::Role;
 use lyncpin_admin::{ApiError, Done};
+use lyncpin_proto::machine::access::Role;
 use utoipa_axum::routes;
 
-use super::api_token;
-use super::token_view::{CreatedTokenView, NewToken, TokenView};
+use super::tokens::{self, CreatedTokenView, NewToken, TokenView};
 use crate::accounts::phone_problem::PhoneError;
 
 pub fn declare(table: &mut RouteTable<AdminState>) {
@@ -29,7 +27,7 @@ pub fn declare(table: &mut RouteTable<AdminState>) {
     responses((status = 200, body = Vec<TokenView>, description = "Oldest first."), Failed),
 )]
 async fn list(State(state): Shared) -> Result<Json<Vec<TokenView>>, ApiError> {
-    Ok(Json(api_token::of_site(&*state.backend())?.all.into_iter().map(TokenView::from).collect()))
+    Ok(Json(tokens::of_site(&*state.backend())?.all.into_iter().map(TokenView::from).collect()))
 }
 
 /// Create a token that dials for any person, reads all call events, or reads this API as a viewer.
@@ -40,7 +38,7 @@ async fn list(State(state): Shared) -> Result<Json<Vec<TokenView>>, ApiError> {
 )]
 async fn add(State(state): Shared, JsonBody(new): JsonBody<NewToken>) -> Result<Response, PhoneError> {
     let detail = AuditDetail(format!("{}, with the scope {}", new.name.trim(), new.scope.name()));
-    let created = api_token::issue(&*state.backend(), None, new).await?;
+    let created = tokens::issue(&*state.backend(), None, new).await?;
     Ok((Extension(detail), Json(created)).into_response())
 }
 
@@ -51,5 +49,5 @@ async fn add(State(state): Shared, JsonBody(new): JsonBody<NewToken>) -> Result<
     responses(Executed, Refused, Failed),
 )]
 async fn revoke(State(state): Shared, Path(id): Path<String>) -> Result<Done, PhoneError> {
-    api_token::revoke(&*state.backend(), None, id).await
+    tokens::revoke(&*state.backend(), None, id).await
 }

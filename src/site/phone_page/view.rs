@@ -2,8 +2,7 @@
 
 use lyncpin_node::client::{Call, Phase};
 use lyncpin_proto::config::SideEffect;
-use lyncpin_proto::machine::call_journal::PhoneCall;
-use lyncpin_proto::machine::call_journal::result::CallFailure;
+use lyncpin_proto::machine::call_journal::{CallFailure, PhoneCall};
 use lyncpin_proto::machine::device::is_address;
 use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::machine::number::Source;

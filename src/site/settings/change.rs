@@ -10,11 +10,9 @@ use lyncpin_proto::config::site::{
 };
 use lyncpin_proto::config::{Checked, Config, Diagnostic, Users};
 
-use super::error::SettingsError;
-use super::error::SettingsFailure;
 use super::peers::Report;
 use super::view::{SettingsChange, SettingsChangedView};
-use super::{Settings, versions};
+use super::{Settings, SettingsError, SettingsFailure, versions};
 
 /// A version with its encrypted files. It must fit into one record, with author and comment.
 const VERSION_BYTES_MAX: usize = 240 * 1024;

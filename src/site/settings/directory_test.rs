@@ -11,7 +11,7 @@ use lyncpin_users::active_directory::{ActiveDirectory, DomainAccounts, NotRead, 
 use lyncpin_users::files::dial_plan;
 use tokio::sync::{Semaphore, oneshot};
 
-use super::error::SettingsFailure;
+use super::SettingsFailure;
 use super::view::DirectoryTestView;
 
 /// The accounts at which the rights for a sign-in are tried.

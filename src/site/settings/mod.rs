@@ -12,7 +12,6 @@
 
 mod change;
 mod directory_test;
-pub(crate) mod error;
 mod lock_out;
 mod node_settings;
 mod number_trial;
@@ -25,17 +24,15 @@ pub mod view;
 
 use std::sync::Arc;
 
-use lyncpin_admin::ApiError;
-use lyncpin_admin::Backend;
 use lyncpin_admin::feature::{Context, Feature};
+use lyncpin_admin::{ApiError, Backend};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_proto::alert::Alert;
-use lyncpin_proto::config::site::Merged;
-use lyncpin_proto::config::site::{SECTIONS, Version};
+use lyncpin_proto::config::Diagnostic;
+use lyncpin_proto::config::site::{Merged, SECTIONS, Version};
 use lyncpin_users::UserList;
 
-use self::error::{SettingsError, SettingsRefusal};
 pub use self::node_settings::NodeSettings;
 use self::number_trial::NumberTrialView;
 use self::view::{
@@ -44,7 +41,7 @@ use self::view::{
 };
 use crate::pair_address::VirtualIp;
 use crate::phone_check::PhoneCheck;
-use crate::phone_check::view::{LinkTestView, QueueNamesView};
+use crate::phone_check::phone_systems::{LinkTestView, QueueNamesView};
 
 /// The feature behind the settings routes, with the parts of the node that check a change.
 pub struct Settings {
@@ -213,4 +210,38 @@ impl Settings {
     pub(crate) async fn try_directory(&self, change: SettingsChange) -> Result<DirectoryTestView, SettingsError> {
         Ok(directory_test::run(self.trial(&change).await?).await?)
     }
+}
+
+/// Why a request for the settings has failed.
+#[derive(Debug, thiserror::Error)]
+pub enum SettingsError {
+    /// Definite: nothing was stored.
+    #[error("the settings have faults")]
+    Invalid(Vec<Diagnostic>),
+    #[error(transparent)]
+    Api(#[from] ApiError),
+}
+
+/// Why a request for the settings is refused, whatever it contains.
+#[derive(Debug, thiserror::Error)]
+enum SettingsRefusal {
+    #[error("this machine has no settings of the site; ask a node that serves users")]
+    NoSettings,
+    #[error("this node runs without a configuration file, so it has no settings")]
+    NoFile,
+    #[error("there is no version {number} of the settings")]
+    NoSuchVersion { number: u64 },
+    #[error("{name} serves no users")]
+    NotANode { name: String },
+}
+
+/// Why a request for the settings has failed. It may work later.
+#[derive(Debug, thiserror::Error)]
+enum SettingsFailure {
+    #[error("nothing was changed: other changes are in progress; try again")]
+    Contended,
+    #[error("the settings may not be stored; try again: {0}")]
+    Unresolved(Box<dyn std::error::Error + Send + Sync>),
+    #[error("the test did not run: {0}")]
+    TestNotRun(Box<dyn std::error::Error + Send + Sync>),
 }

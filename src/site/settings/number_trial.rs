@@ -8,7 +8,7 @@ use lyncpin_proto::machine::tel::Tel;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::error::SettingsError;
+use super::SettingsError;
 use crate::phone_page::target;
 
 /// A region that a dial plan can use, with its E.164 country code.

@@ -8,17 +8,16 @@ use lyncpin_admin::feature::peers::{AdminRequest, request_all};
 use lyncpin_node::actor::peer_request::RequestError;
 use lyncpin_node::countdown::StallTimer;
 use lyncpin_node::runtime::{run_blocking, spawn_blocking};
-use lyncpin_node::store::peers::Peers;
+use lyncpin_node::store::Peers;
 use lyncpin_proto::config::files;
 use lyncpin_proto::config::site::{KeyChange, KeyRing, Values, changes, is_within};
 use serde::{Deserialize, Serialize};
 use tokio::time::sleep;
 use tracing::warn;
 
-use super::Settings;
-use super::error::SettingsRefusal;
 use super::node_settings::NodeSettings;
 use super::view::{DifferenceView, NodeSettingsView};
+use super::{Settings, SettingsRefusal};
 
 const COMPARE_EVERY: Duration = Duration::from_secs(2);
 /// Nodes may use different versions for this long after the last session has moved.

@@ -5,28 +5,26 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
 use lyncpin_admin::auth::identity::Identity;
-use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
-use lyncpin_admin::http::response::{AuditDetail, Unchanged, error_response};
+use lyncpin_admin::http::{AuditDetail, JsonBody, RequestBody, Unchanged, error_response};
 use lyncpin_admin::routes::audit::Audit;
-use lyncpin_admin::routes::responses::{Failed, Refused, Responses, json_response};
+use lyncpin_admin::routes::openapi::{Failed, Refused, Responses, json_response};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::{Access, RouteTable};
-use lyncpin_admin::view::role::Role;
 use lyncpin_proto::config::site::{self, Field};
+use lyncpin_proto::machine::access::Role;
 use serde::Deserialize;
 use utoipa::{IntoResponses, ToSchema};
 use utoipa_axum::router::UtoipaMethodRouterExt;
 use utoipa_axum::routes;
 
-use super::Settings;
-use super::error::SettingsError;
 use super::number_trial::{self, CountryView, NumberTrialView};
 use super::view::{
     DirectoryTestView, SettingsChange, SettingsChangedView, SettingsRefusedView, SettingsRestorePreview,
     SettingsVersionView, SettingsView,
 };
+use super::{Settings, SettingsError};
+use crate::phone_check::phone_systems::{LinkTestView, QueueNamesView};
 use crate::phone_check::routes::link_test::{NO_PHONE, may_name_phone};
-use crate::phone_check::view::{LinkTestView, QueueNamesView};
 
 /// More than a version may have, so that its own limit is reported.
 const BODY_BYTES_MAX: usize = 1024 * 1024;

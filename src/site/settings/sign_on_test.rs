@@ -3,19 +3,18 @@
 use axum::Json;
 use axum::extract::{Query, State};
 use lyncpin_admin::Trouble;
-use lyncpin_admin::http::json_body::JsonBody;
+use lyncpin_admin::http::JsonBody;
 use lyncpin_admin::routes::audit::Audit;
-use lyncpin_admin::routes::responses::{Failed, Refused};
+use lyncpin_admin::routes::openapi::{Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::{Access, RouteTable};
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::routes;
 
-use super::Settings;
-use super::error::SettingsError;
 use super::routes::Invalid;
 use super::view::SettingsChange;
+use super::{Settings, SettingsError};
 use crate::sign_on::trial;
 
 pub fn declare(table: &mut RouteTable<AdminState>) {

@@ -9,7 +9,7 @@ use lyncpin_node::store::site::{Edit, EditError};
 use lyncpin_node::store::{Record, Records, part_of};
 use lyncpin_proto::config::site::Version;
 
-use super::error::SettingsFailure;
+use super::SettingsFailure;
 
 pub(crate) const PREFIX: &str = RecordType::SettingsVersion.prefix();
 /// Older ones are removed.

@@ -17,7 +17,8 @@ use lyncpin_proto::config::site::SettingsFolder;
 use lyncpin_proto::config::{Cluster, Config};
 
 use super::renewal::Renewal;
-use super::view::{BalancerView, JoinTokenView};
+use super::routes::{BalancerView, JoinTokenView};
+use super::token::{ISSUED_TOKENS_KEY, IssuedTokens};
 use crate::pair_address::protocol::Placement;
 use crate::pair_address::reason_against_peer;
 use crate::setup::VOTER_PORT;
@@ -26,7 +27,6 @@ use crate::setup::admission::{
 };
 use crate::setup::balancer::Balancer;
 use crate::setup::credentials::{Credentials, page_names};
-use crate::setup::issued_tokens::{ISSUED_TOKENS_KEY, IssuedTokens};
 use crate::setup::token::{Fingerprint, JoinToken, MachineRole};
 
 pub struct Setup {

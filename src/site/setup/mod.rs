@@ -15,12 +15,9 @@ pub mod authority;
 pub mod balancer;
 pub mod credentials;
 pub mod feature;
-pub mod issued_tokens;
-pub mod join_listener;
 pub mod renewal;
 pub mod routes;
 pub mod token;
-pub mod view;
 
 pub const VOTER_PORT: u16 = 7400;
 /// Not the admin port: that may have a certificate of the company, which a token does not pin.

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use lyncpin_admin::ApiError;
-use lyncpin_admin::feature::certificates::Certificates;
 use lyncpin_admin::feature::peers::{AdminRequest, request_all};
+use lyncpin_admin::feature::tls::Certificates;
 use lyncpin_cluster::mutant::{Mutant, mutant};
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_node::store::cluster_node::ClusterNode;

@@ -7,19 +7,17 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
 use lyncpin_admin::ApiError;
-use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
-use lyncpin_admin::http::response::{AuditDetail, error_response};
+use lyncpin_admin::http::{AuditDetail, JsonBody, RequestBody, error_response};
 use lyncpin_admin::routes::audit::Audit;
-use lyncpin_admin::routes::responses::{Failed, Refused};
+use lyncpin_admin::routes::openapi::{Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::{Access, RouteTable};
-use lyncpin_admin::view::role::Role;
-use serde::Deserialize;
+use lyncpin_proto::machine::access::Role;
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
 use super::feature::Setup;
-use super::view::{BalancerView, JoinTokenView};
 use crate::setup::authority::DAY_S;
 use crate::setup::token::MachineRole;
 
@@ -68,4 +66,21 @@ async fn create_token(
 )]
 async fn balancer(State(state): Shared) -> Result<Json<BalancerView>, ApiError> {
     state.backend().feature::<Setup>()?.balancer().map(Json)
+}
+
+/// A new join token. It is shown only once.
+#[derive(Serialize, Deserialize, ToSchema)]
+pub struct JoinTokenView {
+    /// To run as root on the new machine.
+    pub command: String,
+    pub expires_at_ms: u64,
+}
+
+/// The balancer of this pair.
+#[derive(Serialize, Deserialize, ToSchema)]
+pub struct BalancerView {
+    /// The whole of haproxy.cfg.
+    pub haproxy: String,
+    /// The admin page, through the balancer.
+    pub address: String,
 }

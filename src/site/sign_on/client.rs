@@ -9,16 +9,15 @@ use hyper::Method;
 use jsonwebtoken::jwk::Jwk;
 use lyncpin_node::entra::encoded;
 use lyncpin_node::runtime::run_blocking;
-use lyncpin_node::transport::HttpClient;
-use lyncpin_node::transport::Trust;
+use lyncpin_node::transport::{HttpClient, Trust};
 use lyncpin_proto::config::sign_on::{Provider, SignOn};
 use lyncpin_proto::config::{HttpUrl, Secret, SecretError};
 use parking_lot::Mutex;
 use serde_json::Value;
 
+use super::Pending;
 use super::error::SignOnError;
 use super::id_token::{self, Claims, Expected};
-use super::pending::Pending;
 
 const TIMEOUT: Duration = Duration::from_secs(5);
 /// An unknown key causes another read of the keys, at most this often.

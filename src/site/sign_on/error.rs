@@ -4,8 +4,7 @@ use lyncpin_node::entra::EntraError;
 use lyncpin_node::transport::HttpError;
 use lyncpin_proto::config::SecretError;
 
-use crate::accounts::page_refusal::PageRefusal;
-use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode};
+use crate::accounts::phone_problem::{PageRefusal, PhoneError, PhoneErrorCode};
 
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum SignOnError {

@@ -9,9 +9,9 @@ use lyncpin_proto::config::sign_on::{Provider, SignOn};
 use lyncpin_users::active_directory::NameKind;
 use serde_json::Value;
 
-use super::account::{ProviderAccount, name_kind};
 use super::error::SignOnError;
 use super::signatures;
+use super::subjects::{ProviderAccount, name_kind};
 
 /// The clocks of provider and node may differ by this much.
 pub(super) const CLOCK_SKEW_S: u64 = 180;

@@ -9,45 +9,44 @@
 //! The provider is not asked again afterwards. Instead, a sign-in there gives access for `access_s`. A refresh token would
 //! not show a leaver sooner: AD FS and Keycloak let it expire within hours, and refuse it then with the same error.
 
-pub(crate) mod account;
 mod client;
 mod error;
 mod id_token;
-mod pending;
 pub mod routes;
 mod signatures;
-mod subjects;
+pub(crate) mod subjects;
 pub(crate) mod trial;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use lyncpin_admin::Backend;
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use lyncpin_admin::auth::identity::random_text;
 use lyncpin_admin::feature::{Context, Feature};
-use lyncpin_admin::http::json_body::RequestBody;
+use lyncpin_admin::http::RequestBody;
+use lyncpin_admin::{ApiError, Backend, Failure};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::logging::AUDIT;
 use lyncpin_node::supervision::spec::ChildSpec;
 use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::config::sign_on;
-use lyncpin_proto::machine::personal_phone::provided::Provided;
+use lyncpin_proto::machine::personal_phone::Provided;
 use parking_lot::Mutex;
+use ring::digest::{SHA256, digest};
 use serde::{Deserialize, Serialize};
 use tokio::time::sleep;
 use tracing::info;
 use utoipa::ToSchema;
 
-use self::account::ProviderAccount;
 use self::client::Client;
 use self::error::SignOnError;
 use self::id_token::Claims;
-use self::pending::Pending;
-use self::subjects::Subjects;
+use self::subjects::{ProviderAccount, Subjects};
 use crate::accounts::accepts_passwords;
-use crate::accounts::page_refusal::PageRefusal;
-use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode};
+use crate::accounts::phone_problem::{PageRefusal, PhoneError, PhoneErrorCode};
 use crate::accounts::provider::registration;
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(20);
@@ -215,5 +214,62 @@ impl SignOn {
     pub(crate) fn note_refusal(&self, account: &str, refusal: PageRefusal, reason: &str) {
         info!(target: AUDIT, account, reason, "audit: a sign-in through the provider was refused");
         self.node.refusals.add_of_page(self.node.clock.now(), account, refusal.name(), "single sign-on");
+    }
+}
+
+// A sign-in between its two requests.
+//
+// It is one random secret, which only the browser's tab stores. `state`, `nonce` and PKCE's verifier are hashes of it.
+// So any node can finish the sign-in, and a code is useless without the tab that asked for it.
+
+const VALID_MS: u64 = 10 * 60_000;
+
+struct Pending(pub String);
+
+fn hash(text: &str) -> String {
+    URL_SAFE_NO_PAD.encode(digest(&SHA256, text.as_bytes()))
+}
+
+impl Pending {
+    pub fn new() -> Result<Self, ApiError> {
+        Ok(Self(format!("{}.{}", now_ms(), random_text().ok_or(Failure::NoRandomness)?)))
+    }
+
+    /// `state`: as the provider has returned it.
+    pub fn resume(secret: String, state: &str) -> Result<Self, SignOnError> {
+        let began_ms = secret.split_once('.').and_then(|(ms, _)| ms.parse::<u64>().ok());
+        let pending = Self(secret);
+        let is_current = began_ms.is_some_and(|began_ms| now_ms().abs_diff(began_ms) < VALID_MS);
+        if is_current && pending.state() == state { Ok(pending) } else { Err(SignOnError::NotPending) }
+    }
+
+    pub fn state(&self) -> String {
+        hash(&format!("state {}", self.0))
+    }
+
+    pub fn nonce(&self) -> String {
+        hash(&format!("nonce {}", self.0))
+    }
+
+    pub fn verifier(&self) -> String {
+        hash(&format!("verifier {}", self.0))
+    }
+
+    /// RFC 7636 §4.2.
+    pub fn challenge(&self) -> String {
+        hash(&self.verifier())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_recent_secret_with_its_own_state_is_resumed() {
+        let [own, other] = [(); 2].map(|()| Pending::new().unwrap());
+        let old = Pending(format!("{}.x", now_ms() - VALID_MS));
+        let resumes = |secret: &Pending, state: &Pending| Pending::resume(secret.0.clone(), &state.state()).is_ok();
+        assert_eq!([resumes(&own, &own), resumes(&own, &other), resumes(&old, &old)], [true, false, false]);
     }
 }

@@ -8,10 +8,10 @@ use lyncpin_proto::config::Secret;
 use lyncpin_proto::config::sign_on::{Provider, SignOn};
 use serde_json::Value;
 
+use super::Pending;
 use super::client::{Client, Discovery, FORM, code_form, described};
 use super::error::SignOnError;
 use super::id_token::CLOCK_SKEW_S;
-use super::pending::Pending;
 
 /// Returns what would make a sign-in fail. `pages`: the redirect addresses that must be registered, if any.
 pub(crate) async fn run(settings: &SignOn, pages: &[&str]) -> Result<Option<Trouble>, ApiError> {

@@ -11,27 +11,33 @@
 //!
 //! Whether a stop is harmless is decided by [`lyncpin_admin::stop`], also after a machine has not come back.
 
-pub mod contacts;
 mod record;
-pub mod routes;
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use lyncpin_admin::feature::peers::{AdminRequest, RestartLockRequest, request_one};
+use axum::extract::State;
+use lyncpin_admin::feature::peers::{AdminRequest, RestartLockRequest, request_all, request_one};
 use lyncpin_admin::feature::{Context, Feature};
+use lyncpin_admin::http::{JsonBody, RequestBody};
+use lyncpin_admin::routes::audit::Audit;
+use lyncpin_admin::routes::openapi::{Executed, Failed, Refused};
+use lyncpin_admin::routes::state::{AdminState, Shared};
+use lyncpin_admin::routes::table::RouteTable;
 use lyncpin_admin::{ApiError, Backend, Done, NodeCommand};
 use lyncpin_node::clock::{now_ms, utc};
 use lyncpin_node::history::{Entry, Kind};
 use lyncpin_node::runtime::polls;
-use lyncpin_node::store::Records;
 use lyncpin_node::store::cluster_node::ClusterNode;
-use lyncpin_node::store::peers::Peers;
 use lyncpin_node::store::site::EditError;
-use lyncpin_node::store::voter::LocalVoter;
+use lyncpin_node::store::{LocalVoter, Peers, Records};
 use lyncpin_node::supervision::spec::ChildSpec;
 use lyncpin_proto::alert::{Alert, AlertKind, Labels};
+use lyncpin_proto::machine::access::Role;
+use serde::Deserialize;
+use utoipa::ToSchema;
+use utoipa_axum::routes;
 
 pub use self::record::applying_settings;
 use self::record::{PlannedStop, THIS_PROCESS, planned_stop};
@@ -91,7 +97,7 @@ impl StopLock {
         if !(1..=HOLD_MAX.as_secs()).contains(&hold_s) {
             return Err(ApiError::refused(RestartLockError::Length));
         }
-        if let Some(cut) = contacts::find_cut(&self.pair).await {
+        if let Some(cut) = find_cut(&self.pair).await {
             return Err(ApiError::Failed(cut.message));
         }
         let turn_s = if until_restart { UNTIL_RESTART_S } else { hold_s };
@@ -203,4 +209,78 @@ pub fn alert(pair: &ClusterNode) -> Option<Alert> {
     }
     let texts = |labels: Labels<'_>| [format!("{} has the turn to stop", labels.of(&holder)), remedy.clone()];
     Some(Alert::naming(AlertKind::Turn.of(&holder), pair.witness().as_deref(), texts))
+}
+
+// Tests whether the other machines reach each other now. The status shows a cut between them only after some seconds.
+
+/// Lets each other node ask all machines. `None`: every request was answered.
+pub async fn find_cut(pair: &ClusterNode) -> Option<Alert> {
+    for (node, answer) in request_all::<Vec<String>>(pair, &AdminRequest::SilentMachines).await {
+        let message = match answer {
+            Ok(silent) if silent.is_empty() => continue,
+            Ok(silent) => format!("there is no connection from {node} to {}", silent.join(" and ")),
+            Err(_) => format!("{node} does not answer"),
+        };
+        let remedy = "check the network between the machines".to_owned();
+        return Some(Alert::new(AlertKind::VotersApart, message, remedy));
+    }
+    None
+}
+
+/// Asks all other machines, and returns those that do not answer, as texts name them.
+pub async fn silent_machines(pair: &ClusterNode) -> Vec<String> {
+    let statuses = pair.peer_statuses().await;
+    let mut silent = Vec::new();
+    for (id, voter) in pair.status().voters {
+        if statuses.get(&id).is_some_and(Option::is_none) {
+            silent.push(if voter.role.to_string() == "witness" { "the witness".to_owned() } else { voter.name });
+        }
+    }
+    silent
+}
+
+// `/api/v1/turn`.
+
+pub fn declare(table: &mut RouteTable<AdminState>) {
+    // Renewals would fill the history. They are in the audit log.
+    table.add(routes!(take_turn), Role::Operator, Audit::None);
+    table.add(routes!(cancel_turn), Role::Operator, Audit::Change("cancelled the turn to stop"));
+}
+
+/// A request for the turn.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct NewTurn {
+    /// The turn ends by itself after this many seconds, at most 86400.
+    hold_s: u64,
+    /// Keep the turn until this machine has restarted. After `hold_s`, only its drain ends, and new settings apply again.
+    #[serde(default)]
+    until_restart: bool,
+}
+
+impl RequestBody for NewTurn {
+    const EXAMPLE: &str = r#"{"hold_s": 1800}"#;
+}
+
+/// Take or renew the pair's turn to stop, if the other machines reach each other. This is only one step of `lyncpin ctl prepare-stop`.
+#[utoipa::path(
+    post, path = "/api/v1/turn", operation_id = "takeTurn", tag = "Act",
+    request_body = NewTurn,
+    responses(Executed, Refused, Failed),
+)]
+async fn take_turn(State(state): Shared, JsonBody(request): JsonBody<NewTurn>) -> Result<Done, ApiError> {
+    state.backend().feature::<StopLock>()?.take(request.hold_s, request.until_restart).await
+}
+
+/// End the turn of this machine, or of one that does not answer.
+#[utoipa::path(
+    delete,
+    path = "/api/v1/turn",
+    operation_id = "cancelTurn",
+    tag = "Act",
+    responses(Executed, Refused, Failed)
+)]
+async fn cancel_turn(State(state): Shared) -> Result<Done, ApiError> {
+    let backend = state.backend();
+    backend.feature::<StopLock>()?.cancel(&*backend).await
 }

@@ -4,8 +4,8 @@ use lyncpin_proto::machine::transaction::timeout_at;
 use lyncpin_proto::sip::Message;
 
 use super::leg::{Leg, State};
+use super::pending::Served;
 use super::sent::RequestKind;
-use super::served::Served;
 use super::step::Step;
 use super::{Reason, code};
 

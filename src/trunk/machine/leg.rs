@@ -8,11 +8,10 @@ use lyncpin_proto::sip::dialog::{self, DialogId, Request};
 use serde::{Deserialize, Serialize};
 
 use super::address::{LocalAddress, bare};
-use super::described::Described;
-use super::header;
 use super::key::Names;
-use super::stored_message::StoredMessage;
-use super::{Reason, Settings, Side};
+use super::sdp::Described;
+use super::secrets::StoredMessage;
+use super::{Reason, Settings, Side, header};
 
 /// ```text
 /// Early ──2xx──▶ Up ──BYE──▶ Ending ──answer──▶ removed

@@ -12,14 +12,12 @@
 //! that pass. An ACK or PRACK is passed on when it arrives, so each offer gets the answer of the other side.
 //! [`Call::step`] accepts each input in every state. A changed record is committed before its effects are carried out.
 
-mod ack;
 mod address;
 mod answered_elsewhere;
 mod attempt;
 mod begin;
 mod checks;
 mod code;
-mod described;
 mod digest;
 mod emergency;
 mod end;
@@ -29,21 +27,14 @@ mod key;
 mod leg;
 mod peers;
 mod pending;
-mod pool;
-mod redirect;
-mod refer_subscription;
 mod refresh;
 mod relay;
-mod repeated_invite;
 mod resume;
-mod route_limit;
 pub mod sdp;
 mod secrets;
 mod sent;
-mod served;
 mod setup;
 mod step;
-mod stored_message;
 mod stray;
 mod transfer;
 
@@ -254,7 +245,7 @@ pub struct Call {
     emergency_until: Option<Timestamp>,
     /// Addresses to call if the present one fails, the best one first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    alternatives: Vec<redirect::Alternative>,
+    alternatives: Vec<attempt::Alternative>,
     /// For each leg whose 2xx has an open offer: the answer to send if the other side gives none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     rejections: Vec<(u32, String)>,

@@ -6,8 +6,10 @@ use std::net::IpAddr;
 use lyncpin_proto::config::Secret;
 use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::transaction::fingerprint;
+use lyncpin_proto::sip::Message;
 
-use super::{Settings, Side};
+use super::step::Step;
+use super::{Call, Settings, Side};
 
 /// Unanswered OPTIONS in a row after which a peer is down. Lync counts the same way.
 const MISSES_MAX: u32 = 5;
@@ -137,4 +139,36 @@ fn turn(call: &str, peer: &str, weight: u32) -> f64 {
     }
     let chance = ((mixed >> 11) + 1) as f64 / (1_u64 << 53) as f64;
     -chance.ln() / f64::from(weight)
+}
+
+// A peer whose name has several addresses. If one server fails, the next one gets the call (RFC 3263 §4.3).
+
+/// Servers that one call tries, beside the usual one of each peer.
+const SERVERS_MAX: usize = 8;
+
+impl Call {
+    /// The address that the peer's name stands for in this request's dialog. `None`: the usual one.
+    pub(crate) fn server_of(&self, request: &Message) -> Option<IpAddr> {
+        let mut servers = self.servers.iter();
+        servers.find(|(call_id, _)| request.headers.call_id() == Ok(call_id.as_str())).map(|(_, server)| *server)
+    }
+}
+
+impl Step<'_> {
+    /// A server of the peer that has not had this call. A dialog that is to be replaced exists at one server only.
+    pub fn next_server(&self, peer: &str) -> Option<IpAddr> {
+        let tried = &self.call.servers;
+        if self.call.setup.as_ref()?.exact.is_some() || tried.len() >= SERVERS_MAX {
+            return None;
+        }
+        self.at.peers.other_servers(peer).iter().copied().find(|server| tried.iter().all(|(_, other)| other != server))
+    }
+
+    /// A server of this peer has failed. Calls the next one, or else the next peer.
+    pub fn try_next_server(&mut self, peer: &str) {
+        let Some(server) = self.next_server(peer) else { return self.try_next(503) };
+        let Some(invite) = self.invite(peer) else { return self.try_next(503) };
+        self.call.servers.push((invite.headers.call_id().unwrap_or_default().to_owned(), server));
+        self.call_peer(peer, invite);
+    }
 }

@@ -1,15 +1,17 @@
-//! Responses to an INVITE that the peer has to confirm: with ACK (RFC 3261 §13.3.1.4, §17.2.1) or PRACK (RFC 3262 §3).
+//! Requests of a peer that the gateway has to answer, and the responses that the peer has to confirm.
 
 use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::machine::input::FlowId;
 use lyncpin_proto::machine::transaction::{Retransmission, timeout_at};
-use lyncpin_proto::sip::Message;
+pub(super) use lyncpin_proto::sip::transaction::response_again as answer_to;
+use lyncpin_proto::sip::{Message, reason_of, transaction};
 use serde::{Deserialize, Serialize};
 
-use super::Effect;
+use super::leg::{Offer, Timer};
+use super::secrets::StoredMessage;
 use super::sent::RequestKind;
 use super::step::Step;
-use super::stored_message::StoredMessage;
+use super::{Effect, Settings, Side, digest, header, sdp};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) struct Pending {
@@ -126,5 +128,106 @@ impl Step<'_> {
         self.call.sent.remove(at);
         self.answer(from, &served, 200, None);
         true
+    }
+}
+
+// The content that our ACK to a 2xx must have, even if the other side contributes nothing (RFC 3261 §13.2.2.4).
+
+impl Step<'_> {
+    /// If this 2xx has an offer, prepares the answer for a call that ends before the other side has answered it.
+    pub fn note_offer(&mut self, no: u32, invite_has_offer: bool, response: &Message) {
+        // After a reliable provisional response, the PRACK has carried the answer.
+        let is_open = self.leg(no).is_some_and(|leg| leg.rseq == 0 || leg.offer == Offer::Theirs);
+        let answer = (is_open && !invite_has_offer).then(|| sdp::rejection(response)).flatten();
+        self.call.rejections.retain(|(leg, _)| *leg != no);
+        self.call.rejections.extend(answer.map(|answer| (no, String::from_utf8_lossy(&answer).into_owned())));
+    }
+
+    /// Adds the credentials of the first INVITE, and an answer that rejects all streams if one is owed and missing.
+    pub fn complete_ack(&mut self, no: u32, cseq: u32, ack: &mut Message) {
+        let mut attempts = self.call.attempts.iter().filter(|attempt| attempt.cseq() == cseq);
+        if let Some(attempt) = attempts.find(|attempt| attempt.invite.headers.call_id() == ack.headers.call_id()) {
+            digest::credentials_in(&attempt.invite).for_each(|(name, value)| ack.headers.push(name, value));
+        }
+        let Some(at) = self.call.rejections.iter().position(|(leg, _)| *leg == no) else { return };
+        let (_, answer) = self.call.rejections.remove(at);
+        if ack.body.is_empty() {
+            ack.headers.set("Content-Type", "application/sdp");
+            ack.body = answer.into();
+        }
+    }
+}
+
+/// A request of a peer that the gateway has to answer, on this node or after a takeover.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(super) struct Served {
+    pub peer: String,
+    pub side: Side,
+    pub flow: FlowId,
+    /// The headers that every response copies.
+    reply: StoredMessage,
+    record_routes: Vec<String>,
+    /// The request has a session description.
+    pub has_offer: bool,
+    /// The session timer that a 2xx agrees to, and whether the peer understands timers.
+    pub timer: Option<(Timer, bool)>,
+}
+
+impl Served {
+    pub fn new(peer: (&str, Side), flow: FlowId, request: &Message) -> Self {
+        Self {
+            peer: peer.0.to_owned(),
+            side: peer.1,
+            flow,
+            reply: StoredMessage::new(Message::reply_to(request, 100, reason_of(100))),
+            record_routes: request.headers.fields("Record-Route").map(str::to_owned).collect(),
+            has_offer: !request.body.is_empty(),
+            timer: None,
+        }
+    }
+
+    pub fn method(&self) -> String {
+        self.reply.headers.cseq().map(|cseq| cseq.method).unwrap_or_default()
+    }
+
+    pub fn cseq(&self) -> u32 {
+        self.reply.headers.cseq().map_or(0, |cseq| cseq.number)
+    }
+
+    /// Whether a request is this one again, or cancels it (RFC 3261 §9.2, §17.2.3).
+    pub fn is_named_by(&self, request: &Message) -> bool {
+        transaction::is_same_transaction(request, &self.reply)
+    }
+
+    /// Whether a request of the same dialog is this one again, perhaps with another branch.
+    pub fn is_same(&self, request: &Message) -> bool {
+        transaction::is_repeated(request, &self.reply)
+    }
+
+    /// The response goes where the request came from last.
+    pub fn on_retransmission(&mut self, flow: FlowId, request: &Message) {
+        (self.flow, self.reply) = (flow, StoredMessage::new(answer_to(request, &self.reply)));
+    }
+
+    /// `tag`: ours in this dialog; `None` for 100 Trying.
+    pub fn response(&self, status: u16, tag: Option<&str>, settings: &Settings) -> Message {
+        let has_routes = (101..300).contains(&status) && matches!(self.method().as_str(), "INVITE" | "UPDATE");
+        let routes = if has_routes { &self.record_routes[..] } else { &[] };
+        let copied = transaction::copied(&self.reply.headers);
+        let mut response = transaction::response(status, reason_of(status), routes, copied, tag);
+        header::sign(&mut response, self.side, settings);
+        if let Some((timer, is_understood)) = self.timer.filter(|_| (200..300).contains(&status)) {
+            if is_understood {
+                response.headers.push("Require", "timer");
+            }
+            // `uac` is the peer.
+            let refresher = if timer.is_ours { "uas" } else { "uac" };
+            response.headers.push("Session-Expires", format!("{};refresher={refresher}", timer.interval_s));
+        }
+        response
+    }
+
+    pub fn respond(&self, message: Message) -> Effect {
+        Effect::Respond { peer: self.peer.clone(), flow: self.flow, message }
     }
 }

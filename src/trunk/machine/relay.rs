@@ -7,12 +7,11 @@ use lyncpin_proto::sip::Message;
 use super::address::LocalAddress;
 use super::attempt::companion;
 use super::leg::{Offer, State, Timer};
-use super::pending::Pending;
+use super::pending::{Pending, Served};
 use super::sdp::Description;
+use super::secrets::StoredMessage;
 use super::sent::{RequestKind, Sent};
-use super::served::Served;
 use super::step::Step;
-use super::stored_message::StoredMessage;
 use super::{Effect, Reason, header};
 
 impl Step<'_> {

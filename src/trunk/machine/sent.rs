@@ -9,9 +9,9 @@ use super::address::LocalAddress;
 use super::attempt::companion;
 use super::digest::Account;
 use super::leg::{State, Timer};
-use super::served::Served;
+use super::pending::Served;
+use super::secrets::StoredMessage;
 use super::step::Step;
-use super::stored_message::StoredMessage;
 use super::{Side, header};
 
 /// A refresh that was refused, perhaps because of a crossing request, is sent again after this time.

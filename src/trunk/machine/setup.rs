@@ -13,10 +13,9 @@ use super::code::{self, FailureAction};
 use super::header::Crossing;
 use super::identity::{self, Parties};
 use super::leg::{Leg, State, Timer};
-use super::pending::Pending;
-use super::served::Served;
+use super::pending::{Pending, Served};
+use super::secrets::StoredMessage;
 use super::step::Step;
-use super::stored_message::StoredMessage;
 use super::{Effect, Note, Reason, Side, emergency};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -7,11 +7,10 @@ use lyncpin_proto::sip::{Message, transaction};
 
 use super::address::hop_over;
 use super::leg::{Leg, State};
-use super::pending::Pending;
+use super::pending::{Pending, Served, answer_to};
+use super::secrets::StoredMessage;
 use super::sent::{RequestKind, Sent};
-use super::served::{Served, answer_to};
 use super::setup::Origin;
-use super::stored_message::StoredMessage;
 use super::{Call, Context, Effect, Input, Outgoing, Reason, code, stray};
 
 /// The call, and what has been decided so far.

@@ -14,8 +14,8 @@ use lyncpin_proto::machine::user_list::ListedUser;
 use super::attributes::{AttributeFile, Attributes, Field};
 use super::entry::Entry;
 use super::forest::domain_of;
-use crate::files::boolean::parse_boolean;
 use crate::files::phone::{bare_number, extension_of};
+use crate::files::status::parse_boolean;
 
 pub(super) const FLAGS: &str = "msRTCSIP-OptionFlags";
 pub(super) const SIP: &str = "msRTCSIP-PrimaryUserAddress";

@@ -8,16 +8,14 @@ mod attributes;
 mod cause;
 mod connection;
 mod entry;
-mod filter;
 mod forest;
-mod gap;
 mod groups;
-mod left_out;
 mod phone_holders;
 pub mod poll;
 mod reader;
 mod sign_in;
 
+use std::collections::BTreeMap;
 use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 
@@ -32,11 +30,11 @@ pub use self::attributes::attribute_faults;
 pub use self::cause::{Cause, LogOn, NotRead};
 use self::connection::Connection;
 pub use self::connection::LoadTls;
-pub(crate) use self::gap::Gap;
-pub use self::left_out::{LeftOutAccounts, by_reason};
+pub(crate) use self::forest::Gap;
 use self::reader::Reader;
 pub use self::reader::Survey;
 pub use self::sign_in::{DomainAccount, DomainAccountStatus, DomainAccounts, NameKind, NotSignedIn, Person, Refusal};
+pub use crate::view::LeftOutAccounts;
 
 /// The users in Active Directory, as they were last read. Call [`read`](Self::read) every `poll_s`.
 pub struct ActiveDirectory(Reader<Connection>);
@@ -153,7 +151,7 @@ impl ActiveDirectory {
 /// Checks the LDAP filter of a configuration.
 pub fn filter_fault(config: &Config) -> Option<Diagnostic> {
     let filter = config.active_directory.filter.as_ref()?;
-    let is_good = connection::is_filter(&filter::standard_filter(filter));
+    let is_good = connection::is_filter(&standard_filter(filter));
     (!is_good).then(|| {
         Diagnostic::fault("ldap_filter", "active_directory.filter")
             .value(format!("{filter:?}"))
@@ -162,4 +160,111 @@ pub fn filter_fault(config: &Config) -> Option<Diagnostic> {
                 "write e.g. filter = \"(company=Contoso)\"; a search in Active Directory Users and Computers shows one",
             )
     })
+}
+
+/// Users whose Line Server URI has this host, with or without a user, a port or parameters.
+fn line_server_filter(host: &str) -> String {
+    let host = ldap3::ldap_escape(host);
+    let forms =
+        ["*@", "sip:"].map(|start| ["", ":*", ";*"].map(|end| format!("(msRTCSIP-LineServer={start}{host}{end})")));
+    format!("(|{})", forms.concat().concat())
+}
+
+/// Rewrites the forms that Microsoft's tools accept to that of RFC 4515: a filter without its outer brackets,
+/// `(!company=Contoso)`, and spaces between the parts. A value contains no bracket, so none is changed.
+fn standard_filter(filter: &str) -> String {
+    let filter = filter.trim();
+    let whole = if filter.starts_with('(') { filter.to_owned() } else { format!("({filter})") };
+    let mut standard = String::new();
+    // Each part ends with a bracket: an operator before "(", or a comparison before ")".
+    for part in whole.split_inclusive(['(', ')']).map(str::trim_start) {
+        match (part.strip_suffix('('), part.strip_prefix('!')) {
+            (Some(operator), _) => standard.extend([operator.trim_end(), "("]),
+            (None, Some(comparison)) => standard.extend(["!(", comparison.trim_start(), ")"]),
+            (None, None) => standard.push_str(part),
+        }
+    }
+    standard
+}
+
+// Why accounts with remote call control are no users, in a form that fits on a page and into one record.
+
+/// Reasons in one list. Faults of single lines can make very many.
+const REASONS_MAX: usize = 20;
+/// Accounts that are named for each reason.
+const NAMED_MAX: usize = 250;
+
+/// The reason with most accounts comes first.
+pub fn by_reason<'a>(left_out: impl IntoIterator<Item = &'a LeftOut>) -> Vec<LeftOutAccounts> {
+    let mut reasons: BTreeMap<(String, String), Vec<&str>> = BTreeMap::new();
+    for account in left_out {
+        reasons.entry((account.why.to_string(), account.why.remedy())).or_default().push(&account.user);
+    }
+    let mut reasons: Vec<_> = reasons.into_iter().collect();
+    reasons.sort_by_key(|(_, users)| std::cmp::Reverse(users.len()));
+    if reasons.len() > REASONS_MAX {
+        let others = reasons.split_off(REASONS_MAX - 1).into_iter().flat_map(|(_, users)| users).collect();
+        let remedy = "`lyncpin check-directory --all` shows the reason of each account";
+        reasons.push((("there are other faults".to_owned(), remedy.to_owned()), others));
+    }
+    let listed = |((reason, remedy), mut users): ((String, String), Vec<&str>)| {
+        users.sort_unstable();
+        let named = users.iter().take(NAMED_MAX).map(|user| (*user).to_owned()).collect();
+        LeftOutAccounts { why: reason, remedy, accounts: users.len(), named }
+    };
+    reasons.into_iter().map(listed).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::WhyLeftOut;
+    use super::connection::is_filter;
+    use super::*;
+
+    #[test]
+    fn the_forms_of_microsofts_tools_become_standard() {
+        for (written, standard) in [
+            ("company=Contoso", "(company=Contoso)"),
+            ("!company=Contoso", "(!(company=Contoso))"),
+            ("(!flags:1.2.840.113556.1.4.803:=2)", "(!(flags:1.2.840.113556.1.4.803:=2))"),
+            ("(& (!a=1) (! b=x y)\n(!(c=!)) )", "(&(!(a=1))(!(b=x y))(!(c=!)))"),
+        ] {
+            assert_eq!(standard_filter(written), standard);
+            assert!(is_filter(standard), "{standard}");
+        }
+    }
+
+    proptest! {
+        #[test]
+        fn a_standard_filter_stays_as_it_is(text in r"(\(|\)|\(!|\([&|]|\(a=[b !ä]{1,3}\)| ){0,8}") {
+            let standard = standard_filter(&text);
+            prop_assert!(!is_filter(&text) || standard == text, "{standard}");
+        }
+    }
+
+    fn account(user: usize, reason: WhyLeftOut) -> LeftOut {
+        LeftOut { user: format!("sip:user{user:03}@contoso.com"), why: reason }
+    }
+
+    #[test]
+    fn the_most_frequent_reason_comes_first_and_names_its_first_accounts() {
+        let disabled = [account(901, WhyLeftOut::AccountDisabled)];
+        let without_line = (0..300).rev().map(|user| account(user, WhyLeftOut::NoLine));
+        let all: Vec<LeftOut> = disabled.into_iter().chain(without_line).collect();
+        let [no_line, disabled] = by_reason(&all).try_into().expect("two reasons");
+        assert_eq!((no_line.accounts, no_line.named.len(), no_line.why.as_str()), (300, 250, "there is no Line URI"));
+        assert_eq!(no_line.named[..2], ["sip:user000@contoso.com", "sip:user001@contoso.com"]);
+        assert_eq!((disabled.accounts, disabled.named), (1, vec!["sip:user901@contoso.com".to_owned()]));
+    }
+
+    #[test]
+    fn many_different_faults_are_counted_together() {
+        let attribute = |user: usize| account(user, WhyLeftOut::NoDevice { attribute: format!("phone{user}") });
+        let all: Vec<LeftOut> = (0..100).map(attribute).collect();
+        let reasons = by_reason(&all);
+        assert_eq!((reasons.len(), reasons.iter().map(|reason| reason.accounts).sum::<usize>()), (20, 100));
+        assert_eq!((reasons[19].why.as_str(), reasons[19].accounts), ("there are other faults", 81));
+    }
 }

@@ -4,7 +4,7 @@ use std::io;
 
 use lyncpin_proto::machine::dial_plan::{DialPlan, is_uncertain};
 use lyncpin_proto::machine::phone_book::{contact_uri, uri_of_number};
-use lyncpin_proto::text::csv_cell::csv_cell;
+use lyncpin_proto::text::csv_cell;
 
 use super::{ContactFields, ContactsView};
 use crate::files::workbook::write::xlsx;

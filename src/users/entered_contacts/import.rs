@@ -8,13 +8,12 @@ use lyncpin_proto::machine::phone_book::{Contact, name_key, uri_of_number};
 use serde::Deserialize;
 use utoipa::IntoParams;
 
-use super::changes::{ContactChanges, uris};
-use super::{CONTACTS_MAX, ContactRefused};
-use crate::contacts::ListedContact;
+use super::{CONTACTS_MAX, ContactChanges, ContactRefused, uris};
 use crate::files::{
     ContactColumns, FileContact, FileContacts, Loss, NUMBERS_MAX, Purpose, complete_person, import_contacts,
 };
 use crate::identity::are_readings_of_one_name;
+use crate::phone_book::ListedContact;
 use crate::view::{ImportChangeView, ImportView, RowProblemView, decoded_names, version_of};
 
 /// Changes, or problems, in a preview.

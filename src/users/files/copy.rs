@@ -4,7 +4,7 @@ use ::csv::{ReaderBuilder, StringRecord, WriterBuilder};
 use lyncpin_proto::machine::directory::{Appearance, AppearanceRef, UserIndex};
 use lyncpin_proto::machine::user_list::{People, Person};
 
-use super::file_users::FileUsers;
+use super::FileUsers;
 
 /// Columns of every entry. Later versions may add some at the end.
 const COLUMNS: usize = 5;

@@ -9,9 +9,8 @@ use lyncpin_proto::config::Diagnostic;
 use lyncpin_proto::machine::directory::{Appearance, user_hash};
 use lyncpin_proto::machine::tel::Tel;
 use lyncpin_proto::machine::user_list::Person;
-use lyncpin_proto::text::plural::counted;
+use lyncpin_proto::text::counted;
 
-use super::boolean::parse_boolean;
 use super::columns::{
     COLUMNS, CONTROLLED, DEPARTMENT, DEVICE, DISPLAY_NAME, EXTENSION, FULL_NAME, JOB_TITLE, LAST_NAME, LICENSED, LINE,
     MAIL, MOBILE, NAME, OF_USERS_FILE, PARTITION, SIP, SYSTEM, TITLE, resolve_ambiguous,
@@ -21,7 +20,7 @@ use super::phone::{BusinessNumbers, PhoneColumn};
 use super::records::{BadLine, Malformed, Record};
 use super::row::{Absent, Place, Row};
 use super::skipped::{is_total, total_rows};
-use super::status::{self, Status, Statuses};
+use super::status::{self, Status, Statuses, parse_boolean};
 use super::table::{Table, diagnostic_of};
 use super::{employee_id, person};
 use crate::leavers::{Leavers, still_out};

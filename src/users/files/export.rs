@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::machine::user_list::Person;
-use lyncpin_proto::text::csv_cell::csv_cell;
+use lyncpin_proto::text::csv_cell;
 
 use super::guarded;
 
@@ -26,7 +26,7 @@ pub fn csv_of<'u>(users: impl IntoIterator<Item = (&'u Appearance, &'u Person)>)
 
 #[cfg(test)]
 mod tests {
-    use lyncpin_proto::text::csv_cell::FORMULA_SIGNS;
+    use lyncpin_proto::text::FORMULA_SIGNS;
 
     use super::*;
     use crate::files::import;

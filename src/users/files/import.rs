@@ -13,13 +13,12 @@ use serde::{Deserialize, Serialize};
 
 use super::columns::SIP;
 use super::completion::{complete_line, is_generated, unused_address};
-use super::csv;
-use super::decoding::Decoding;
 use super::import_columns::{ColumnChoice, ImportTable};
 use super::load::{DIAGNOSTICS_MAX, FAULTS_MAX, from_bytes, too_many_faults, whole};
 use super::row::{Absent, Place, Row};
 use super::skipped::{Skipped, mark_nameless};
 use super::spreadsheet::is_error_value;
+use super::{Decoding, csv};
 use crate::identity::Description;
 use crate::view::ImportColumnView;
 

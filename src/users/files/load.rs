@@ -9,12 +9,10 @@ use lyncpin_proto::config::{Config, Diagnostic, Lines, NotText, SAVE_AS_UTF8, Se
 use lyncpin_proto::machine::directory::{EntryFault, Fault, UserIndex};
 use lyncpin_proto::machine::user_list::People;
 
-use super::decoding::Decoding;
-use super::file_users::FileUsers;
 use super::row::{Offset, Row};
 use super::skipped::{Skipped, mark_words};
 use super::table::empty_file;
-use super::{csv, user_tables};
+use super::{Decoding, FileUsers, csv, user_tables};
 use crate::leavers::Leavers;
 
 /// The setting that names the users file.

@@ -7,7 +7,7 @@ use lyncpin_proto::machine::dial_plan::{DialPlan, has_possible_length};
 use lyncpin_proto::machine::phone_book::uri_of_number;
 use lyncpin_proto::machine::tel::Tel;
 use lyncpin_proto::machine::transaction::fingerprint;
-use lyncpin_proto::text::plural::counted;
+use lyncpin_proto::text::counted;
 
 use super::columns::{DEVICE, LABELLED_PHONES, WORK_PHONE, is_labelled, values};
 use super::contacts::NATIONAL_DIGITS_MIN;

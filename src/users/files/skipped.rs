@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use lyncpin_proto::config::{Diagnostic, Severity};
 use lyncpin_proto::machine::directory::{Appearance, EntryFault, Fault, UserIndex, user_hash};
-use lyncpin_proto::text::plural::counted;
+use lyncpin_proto::text::counted;
 
+use super::FileUsers;
 use super::columns::{HAS_LEFT, LEFT_ON, MAIL};
-use super::file_users::FileUsers;
 use super::load::diagnostic_of;
 use super::records::Record;
 use super::row::{Place, REMARK_SIGNS, Row};

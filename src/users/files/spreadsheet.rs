@@ -1,6 +1,6 @@
 //! Detects how spreadsheets damage telephone numbers and phone names, so that a message can name the cause.
 
-use lyncpin_proto::text::csv_cell::formula_starts;
+use lyncpin_proto::text::formula_starts;
 
 /// Removes the blanks, marks and formula signs around a value. `="5105"` and `'+4930…` are ways to stop a
 /// spreadsheet from converting a text to a number or a formula.
@@ -220,7 +220,7 @@ mod tests {
     fn a_guarded_text_is_read_as_it_was() {
         for text in ["'99 Design", "''99", "'#1", "'=Lager", "=Lager", "=\"x\"", "a; '-b", "O'Neil", "'s-Hertogenbosch"]
         {
-            let in_csv = lyncpin_proto::text::csv_cell::csv_cell(&guarded(text));
+            let in_csv = lyncpin_proto::text::csv_cell(&guarded(text));
             assert_eq!(plain_value(&in_csv[1..in_csv.len() - 1].replace("\"\"", "\"")), text);
             assert_eq!(plain_value(&guarded_in_workbook(text)), text);
         }

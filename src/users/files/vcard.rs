@@ -7,8 +7,8 @@ use std::str::Lines;
 
 use lyncpin_proto::config::{Diagnostic, Encoding, NotText, decode};
 
+use super::Decoding;
 use super::contacts::reader::{Entry, Number};
-use super::decoding::Decoding;
 use super::person::{short, whole_name, with_company};
 use super::spreadsheet::plain_value;
 

@@ -1,23 +1,21 @@
 //! Reloads the user list when its file changes, without a restart.
 
 use std::io;
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant, SystemTime};
 
 use arc_swap::ArcSwap;
 use lyncpin_node::memory_limit::Room;
-use lyncpin_proto::config::{Config, Diagnostic, LastGood, Lines};
+use lyncpin_proto::config::{Config, Diagnostic, LastGood, Lines, files};
 use lyncpin_proto::machine::directory::UserIndex;
 use parking_lot::Mutex;
 
-use super::copy;
-use super::file_users::FileUsers;
 use super::load::{KEY, Loaded, load_after, load_within};
-use super::loss::Loss;
-use super::seen_file::{PollOutcome, SeenFile, pair_ms};
 use super::skipped::ROWS_SKIPPED;
 use super::status::today;
+use super::{FileUsers, copy};
 use crate::identity::Description;
 use crate::leavers::Leavers;
 
@@ -338,6 +336,126 @@ fn skipped_rows(warnings: &[Diagnostic]) -> Option<Diagnostic> {
     warnings.iter().find(|warning| warning.rule == ROWS_SKIPPED).cloned()
 }
 
+// The rule for a source that loses most of its people. A failed export or a wrong filter is a likelier cause than
+// intent, so the old list stays until the loss is confirmed: by a second read of Active Directory, or by an
+// administrator for a file or an import.
+
+/// A list with fewer people may shrink below half without confirmation.
+const PEOPLE_MIN: usize = 20;
+
+/// The rule of the fault that a file is held back.
+pub(crate) const USERS_LOST: &str = "most_lost";
+
+/// A new list has less than half of the people of the list in use.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Loss {
+    pub before: usize,
+    pub after: usize,
+}
+
+impl Loss {
+    pub fn detect(before: usize, after: usize) -> Option<Self> {
+        (before >= PEOPLE_MIN && after * 2 < before).then_some(Self { before, after })
+    }
+
+    /// Like [`Self::detect`], but an emptied users file is a loss at a small site too, because it would close every phone
+    /// page. Removing the only user is an ordinary edit.
+    pub fn detect_in_users_file(before: usize, after: usize) -> Option<Self> {
+        if before > 1 && after == 0 {
+            return Some(Self { before, after });
+        }
+        Self::detect(before, after)
+    }
+
+    /// The fault of the file that the setting `key` names. `people`: what it lists, in the plural.
+    pub fn fault(self, key: &str, people: &str) -> Diagnostic {
+        let Self { before, after } = self;
+        Diagnostic::fault(USERS_LOST, key)
+            .allowed(format!("the file is held back, because it would leave {after} of {before} {people}"))
+            .remedy("if an export has failed, repeat it; if the loss is meant, run `lyncpin users accept-loss`")
+    }
+}
+
+/// Modification time and length of a file; `None` if there is no file.
+type Stamp = Option<files::Stamp>;
+
+/// A file that is checked from time to time.
+#[derive(Debug, Default)]
+pub(super) struct SeenFile {
+    /// The file as last read, valid or not.
+    read: Stamp,
+    /// The file at the last check.
+    last: Stamp,
+}
+
+/// Result of one check.
+pub(super) enum PollOutcome<T> {
+    Unchanged,
+    /// The file has just changed. It is read when the next check finds it unchanged, so that no half-written file is
+    /// used.
+    Settling,
+    Read(T),
+}
+
+impl SeenFile {
+    /// The file as it is now, which the caller reads next.
+    pub fn before_reading(path: Option<&Path>) -> Self {
+        let now = file_stamp(path);
+        Self { read: now, last: now }
+    }
+
+    /// Calls `read` if the file has changed and is no longer being written.
+    pub fn poll<T>(&mut self, path: Option<&Path>, read: impl FnOnce() -> T) -> PollOutcome<T> {
+        let now = file_stamp(path);
+        let is_at_rest = std::mem::replace(&mut self.last, now) == now;
+        if now == self.read {
+            PollOutcome::Unchanged
+        } else if is_at_rest {
+            self.read_as(now, path, read)
+        } else {
+            PollOutcome::Settling
+        }
+    }
+
+    /// The next check reads the file, even if it has not changed.
+    pub fn forget(&mut self) {
+        self.read = None;
+    }
+
+    /// Calls `read` now, whether the file has changed or not.
+    pub fn read<T>(&mut self, path: Option<&Path>, read: impl FnOnce() -> T) -> PollOutcome<T> {
+        let now = file_stamp(path);
+        self.last = now;
+        self.read_as(now, path, read)
+    }
+
+    fn read_as<T>(&mut self, now: Stamp, path: Option<&Path>, read: impl FnOnce() -> T) -> PollOutcome<T> {
+        let content = read();
+        let after = file_stamp(path);
+        if after != now {
+            self.last = after;
+            return PollOutcome::Settling;
+        }
+        self.read = now;
+        PollOutcome::Read(content)
+    }
+
+    /// When the file that was read last was changed.
+    pub fn modified(&self) -> Option<SystemTime> {
+        Some(self.read?.0)
+    }
+}
+
+/// A file's time in milliseconds since 1970 of the pair's time.
+pub(super) fn pair_ms(modified: SystemTime) -> Option<u64> {
+    let since_epoch = modified.duration_since(SystemTime::UNIX_EPOCH).ok()?;
+    u64::try_from(since_epoch.as_millis()).ok().map(lyncpin_node::clock::from_wall_ms)
+}
+
+fn file_stamp(file: Option<&Path>) -> Stamp {
+    files::stamp(file?).ok()
+}
+
 #[cfg(test)]
 mod tests {
     use std::fs::{self, File};
@@ -484,5 +602,11 @@ mod tests {
         fs::write(&config.node.data_dir, "").expect("write");
         let (watch, reported) = UsersFileWatch::begin(&config, &Lines::default(), LastGood::of(&config)).expect("good");
         assert_eq!((watch.current().len(), reported[0].rule, reported[0].is_fault()), (20, "no_copy", false));
+    }
+
+    #[test]
+    fn less_than_half_of_twenty_or_more_is_a_loss() {
+        let is_loss = [(20, 9), (20, 10), (19, 0), (101, 50), (20, 200)].map(|(a, b)| Loss::detect(a, b).is_some());
+        assert_eq!(is_loss, [true, false, false, true, false]);
     }
 }

@@ -11,8 +11,7 @@ use lyncpin_proto::machine::user_list::{ListedUser, Person};
 use serde::{Deserialize, Serialize};
 
 use super::are_readings_of_one_name;
-use super::misreading::has_lost_letters_of;
-use super::name_words::{are_incomparable, name_words, share_a_word};
+use super::name_words::{are_incomparable, has_lost_letters_of, name_words, share_a_word};
 use crate::files::{is_generated, is_no_name};
 
 /// Names, mail addresses or phones in one description.

@@ -5,9 +5,7 @@
 
 mod comparison;
 mod description;
-mod kind;
 mod misplaced;
-mod misreading;
 mod name_words;
 mod question;
 mod view;
@@ -21,10 +19,9 @@ use lyncpin_proto::machine::person_id::Address;
 
 pub use self::comparison::{Comparison, Extent, InheritedData, MatchResult, Person, Rows, WithoutRow, compare};
 pub use self::description::{Description, Key, Resemblances};
-pub use self::kind::Kind;
 pub use self::misplaced::remove_misplaced_ids;
-pub(crate) use self::misreading::are_readings_of_one_name;
-pub use self::question::{Answer, AnswerError, Answers, IdentityConflict, WaitingRows};
+pub(crate) use self::name_words::are_readings_of_one_name;
+pub use self::question::{Answer, AnswerError, Answers, IdentityConflict, Kind, WaitingRows};
 pub(crate) use self::view::first_names;
 pub use self::view::{AnsweredView, CandidateView, GroupView, QuestionView, QuestionsView, held_back, summary};
 use crate::routes::import::{Plan, PresentList};

@@ -8,7 +8,7 @@ use axum::extract::Request;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use http_body_util::BodyExt;
-use lyncpin_admin::http::response::error_response;
+use lyncpin_admin::http::error_response;
 use lyncpin_node::memory_limit::{NoRoom, Room};
 use lyncpin_node::runtime::spawn_task;
 use lyncpin_proto::config::Users;

@@ -8,25 +8,24 @@ use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
 use lyncpin_admin::auth::identity::Identity;
 use lyncpin_admin::backend::{ApiError, Backend};
-use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
 use lyncpin_admin::http::masking::{Search, is_hidden_id};
-use lyncpin_admin::http::response::{AuditTarget, ErrorBody, error_response};
+use lyncpin_admin::http::{AuditTarget, ErrorBody, JsonBody, RequestBody, error_response};
 use lyncpin_admin::routes::audit::Audit;
-use lyncpin_admin::routes::responses::Failed;
+use lyncpin_admin::routes::openapi::Failed;
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
-use lyncpin_admin::view::role::Role;
+use lyncpin_proto::machine::access::Role;
 use lyncpin_proto::machine::dial_plan::DialPlan;
+use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::sort_order::SortOrder;
 use lyncpin_proto::machine::user_list::{ListedUser, PERSON_CHARS_MAX, Person, Source};
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::routes;
 
-use super::own_person;
 use crate::feature::Users;
-use crate::files::visible;
-use crate::files::{Appearance, complete_line, faults_of, is_generated};
+use crate::files::{Appearance, complete_line, faults_of, is_generated, visible};
+use crate::identity::Description;
 use crate::view::{EnteredUser, FieldProblemView, ListedUserView, UserColumn, UserSourceView, entry_of, users_csv};
 
 /// Users in one answer. An export has all of them.
@@ -243,7 +242,7 @@ async fn save(state: &AdminState, sender: &Identity, mut id: String, expected: u
     let concerned = Extension(AuditTarget { user: appearance.sip.clone(), name: person.name.clone() });
     let saving = async {
         let users = Users::for_change(&*state.backend())?;
-        own_person::check_own_entry(&users, sender, before.as_ref(), Some(&user))?;
+        check_own_entry(&users, sender, before.as_ref(), Some(&user))?;
         users.register().change_entry(None, Box::pin(users.save_user(user, expected))).await
     };
     match saving.await {
@@ -279,7 +278,7 @@ async fn remove(
     let before = current(&state, id.clone()).await.map(entry_of);
     let removing = async {
         let users = Users::for_change(&*state.backend())?;
-        own_person::check_own_entry(&users, &sender, before.as_ref(), None)?;
+        check_own_entry(&users, &sender, before.as_ref(), None)?;
         users.register().change_entry(Some(&id), Box::pin(users.remove_user(id.clone(), version))).await
     };
     let removed = removing.await;
@@ -384,4 +383,30 @@ pub fn unfit(fields: Vec<FieldProblemView>) -> Response {
     let details: Vec<String> =
         fields.iter().map(|one| format!("{}: {}; {}", one.field, one.message, one.remedy)).collect();
     (StatusCode::UNPROCESSABLE_ENTITY, Json(Invalid { error: details.join(". "), fields })).into_response()
+}
+
+// Refuses a change of the user list by which the last administrator would remove or block her own person.
+
+/// `before`: `None` if the entry is new. `after`: `None` if it is removed.
+pub(super) fn check_own_entry(
+    users: &Users,
+    sender: &Identity,
+    before: Option<&ListedUser>,
+    after: Option<&ListedUser>,
+) -> Result<(), ApiError> {
+    let ends = match (before, after) {
+        (Some(before), Some(after)) if Description::from(before).is_another_person_by_name(&after.into()) => {
+            Some(before)
+        }
+        (_, Some(after)) if after.appearance.licensed => None,
+        _ => before.or(after),
+    };
+    let Some(ending) = ends else { return Ok(()) };
+    let list = users.list.in_use();
+    let mut lines = list.user_index.appearances_of(&ending.appearance.sip);
+    // A new entry overrides all lines of other sources.
+    if before.is_some() && lines.any(|other| other.licensed && other.line != ending.appearance.line) {
+        return Ok(());
+    }
+    users.register().check_administrators(sender, &|address| *address == Address::of(&ending.appearance.sip))
 }

@@ -3,7 +3,6 @@
 pub mod import;
 pub(crate) mod import_queue;
 pub mod list;
-mod own_person;
 pub(crate) mod phone_book;
 
 use std::sync::Arc;

@@ -9,7 +9,7 @@ use lyncpin_admin::http::masking::Search;
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
-use lyncpin_admin::view::role::Role;
+use lyncpin_proto::machine::access::Role;
 use lyncpin_proto::machine::sort_order::SortOrder;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};

@@ -5,7 +5,7 @@ use std::pin::pin;
 use std::task::{Context, Poll, Waker};
 
 use lyncpin_cluster::machine::{Command, Machine};
-use lyncpin_cluster::snapshot_format::SnapshotDecoder;
+use lyncpin_cluster::snapshot::SnapshotDecoder;
 use lyncpin_cluster::wire::{self, Hello, Kind};
 use lyncpin_node::actor::peer_request::PeerRequest;
 use lyncpin_node::transport::read_proxy_header;

@@ -6,7 +6,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 use lyncpin_cluster::peer::crypto_provider;
-use lyncpin_lab::ports::free_address;
+use lyncpin_lab::process::free_address;
 use lyncpin_lab::trunk::{Answering, PeerOptions, Phase, TrunkPeer};
 use rcgen::ExtendedKeyUsagePurpose as Purpose;
 use rustls::pki_types::pem::PemObject;

@@ -4,7 +4,7 @@ use std::net::{SocketAddr, TcpStream};
 use std::process::{Child, Command, Stdio};
 
 use lyncpin_lab::pool::{PoolLab, PoolOptions};
-use lyncpin_lab::ports::free_address;
+use lyncpin_lab::process::free_address;
 
 use super::client::WAIT_FOR_POOL;
 use super::connection::{certificates, engine};

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use lyncpin_lab::pool::PoolOptions;
-use lyncpin_lab::ports::free_address;
+use lyncpin_lab::process::free_address;
 use tokio::net::TcpListener;
 
 use super::connection::{certificates, engine};

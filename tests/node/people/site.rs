@@ -4,7 +4,7 @@ use std::fs;
 use std::net::SocketAddr;
 
 use lyncpin_lab::pbx::Occurrence;
-use lyncpin_lab::ports::free_address;
+use lyncpin_lab::process::free_address;
 use lyncpin_node::client::{FrontEnd, FrontEndOptions, UserOptions};
 use lyncpin_proto::csta::Service;
 use serde_json::{Value, json};

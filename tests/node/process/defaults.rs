@@ -5,7 +5,7 @@ use std::io::{BufRead, BufReader};
 use std::os::unix::fs::PermissionsExt;
 use std::process::{Command, Stdio};
 
-use lyncpin_lab::ports::free_address;
+use lyncpin_lab::process::free_address;
 use serde_json::json;
 
 use crate::support::http::Request;

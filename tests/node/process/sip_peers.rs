@@ -4,7 +4,7 @@ use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::time::Duration;
 
-use lyncpin_lab::ports::free_address;
+use lyncpin_lab::process::free_address;
 use lyncpin_proto::sip::Message;
 use lyncpin_proto::sip::stream::{Frame, Framer};
 use socket2::{Domain, Socket, Type};

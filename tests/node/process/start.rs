@@ -10,7 +10,7 @@ const FILES: [&str; 8] =
 
 /// A voter that is a quorum by itself, with the files of [`FILES`] and the token `secret`.
 fn start() -> Node {
-    let voter = lyncpin_lab::ports::free_address().unwrap();
+    let voter = lyncpin_lab::process::free_address().unwrap();
     let mut node = Node::without_phones(&format!(
         "tls_ca = \"pbx-ca.pem\"\n[node]\nid = 1\ndata_dir = \"data\"\nstop_linger_s = 0\n\
          [[cluster.voter]]\nid = 1\naddress = \"{voter}\"\n\

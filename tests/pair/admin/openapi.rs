@@ -5,14 +5,14 @@ use std::io::{BufRead, BufReader, Write};
 use std::net::TcpStream;
 use std::time::Duration;
 
-use lyncpin::gateway::routes::history_view::HistoryView;
+use lyncpin::gateway::backend::routes::history::HistoryView;
 use lyncpin_admin::{
     BackupView, CallView, ClusterView, Done, DrainEndedView, DrainedView, Event, LinkView, NodeEvent, Readiness,
     RefusalView, Role, SessionView, TakeoverView,
 };
 use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_site::backup::view::{RestoredView, SkippedView};
-use lyncpin_site::phone_check::view::LinkTestView;
+use lyncpin_site::phone_check::phone_systems::LinkTestView;
 use lyncpin_site::phone_page::phone_view::{MissedCallView, PhoneView};
 use lyncpin_users::phone_book_view::{Availability, DirectoryEntryView, ShownPresenceView};
 use lyncpin_users::view::UserSourceView;

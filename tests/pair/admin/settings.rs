@@ -5,7 +5,7 @@ use std::net::{SocketAddr, TcpListener};
 use std::path::Path;
 
 use lyncpin_lab::pair::config_of;
-use lyncpin_lab::ports::free_address;
+use lyncpin_lab::process::free_address;
 use lyncpin_lab::workload;
 use lyncpin_node::client::{FrontEnd, FrontEndOptions, RccUser, UserOptions};
 use serde_json::{Value, json};

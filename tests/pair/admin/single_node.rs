@@ -4,7 +4,7 @@ use std::io::{Read, Write};
 use std::net::{Ipv4Addr, SocketAddr, TcpStream};
 use std::ops::{Deref, DerefMut};
 
-use lyncpin_lab::ports::free_address;
+use lyncpin_lab::process::free_address;
 use serde_json::json;
 use socket2::{Domain, Socket, Type};
 

@@ -7,7 +7,7 @@ use std::process::{Command, Output};
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use lyncpin_lab::ports::free_address;
+use lyncpin_lab::process::free_address;
 use lyncpin_node::client::{EventAnswer, FrontEnd};
 
 use super::front_end::front_end;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
 use lyncpin_lab::pbx::Request;
-use lyncpin_lab::ports::free_address;
+use lyncpin_lab::process::free_address;
 use serde_json::{Value, json};
 use tokio::io::copy_bidirectional;
 use tokio::net::{TcpListener, TcpStream};

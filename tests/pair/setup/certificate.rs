@@ -1,13 +1,12 @@
 //! `lyncpin ctl certificate`, also as the hook of a real certbot, with Let's Encrypt's test authority.
 
-use std::fs;
-use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
+use std::{fs, io};
 
 use lyncpin_cluster::peer::crypto_provider;
-use lyncpin_lab::ports::free_address;
+use lyncpin_lab::process::free_address;
 use lyncpin_site::setup::authority::Authority;
 use serde_json::json;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};

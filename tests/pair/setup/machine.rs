@@ -5,7 +5,7 @@ use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
 use std::process::ExitStatus;
 
-use lyncpin_lab::ports::free_address;
+use lyncpin_lab::process::free_address;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 

@@ -3,7 +3,7 @@
 use std::fs;
 use std::net::SocketAddr;
 
-use lyncpin_lab::ports::free_address;
+use lyncpin_lab::process::free_address;
 
 use super::machine::{Machine, POLL, tokens_in};
 use crate::layouts::part::{Part, shipped};

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use lyncpin_lab::pair::config_of;
-use lyncpin_lab::ports::free_address;
+use lyncpin_lab::process::free_address;
 
 use crate::support::node::write_certificates;
 use crate::support::pair::Pair;

@@ -11,7 +11,7 @@ use std::process::{Child, Command, Stdio};
 use std::rc::Rc;
 use std::time::Duration;
 
-use lyncpin_lab::ports::free_address;
+use lyncpin_lab::process::free_address;
 use lyncpin_node::client::{Phase, RccUser};
 use lyncpin_proto::csta::{ConnectionId, Service};
 use serde_json::{Value, json};

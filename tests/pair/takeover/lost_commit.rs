@@ -5,10 +5,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use lyncpin_admin::feature::rules::session_config;
-use lyncpin_node::actor::flow::connection;
+use lyncpin_node::actor::flow;
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::node::links::Links;
-use lyncpin_node::actor::session::supervisor;
+use lyncpin_node::actor::session::start;
 use lyncpin_node::client::{FrontEnd, FrontEndOptions};
 use lyncpin_node::clock::Clock;
 use lyncpin_node::store::{
@@ -70,11 +70,11 @@ fn a_session_repeats_a_commit_that_was_lost_with_the_leader() {
         let config = Arc::new(session_config(&Config::default(), Arc::new(users), Default::default(), 5060));
         let links = Links::new([("cm1".to_owned(), None)]).unwrap();
         let node = Arc::new(Node::new(config, Clock::start(), records, links, Arc::new(|_| Box::pin(pending()))));
-        supervisor::install(&node, vec![Executor::Local]);
+        start::install(&node, vec![Executor::Local]);
 
         let address = ([127, 0, 0, 1], 5060).into();
         let (near, far) = tokio::io::duplex(65_536);
-        actix::spawn(connection::accept(node.clone(), near.into(), address, false));
+        actix::spawn(flow::accept(node.clone(), near.into(), address, false));
         let front_end = FrontEnd::new(FrontEndOptions::listening(address));
         front_end.attach(far).unwrap();
         let user = front_end.user(account);

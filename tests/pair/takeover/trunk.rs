@@ -2,7 +2,7 @@
 //! call ends because of that, and none is left at one side only.
 
 use futures_util::future::join_all;
-use lyncpin_lab::ports::free_address;
+use lyncpin_lab::process::free_address;
 use lyncpin_lab::trunk::{Answering, PeerOptions, Phase, TrunkPeer};
 
 use crate::support::pair::{self, Beside, Pair, until};

@@ -7,7 +7,7 @@ use lyncpin_cluster::health::{PROBE_TIMEOUT, Probe};
 use lyncpin_cluster::machine::Command;
 use lyncpin_cluster::raft::{Types, Vote, Voter};
 use lyncpin_cluster::replica::{PROPOSAL_MS, Peers, Proposed};
-use lyncpin_cluster::snapshot_transfer::SnapshotTransfer;
+use lyncpin_cluster::snapshot::SnapshotTransfer;
 use lyncpin_cluster::standings::{COMPARE_TIMEOUT, VoterState};
 use lyncpin_cluster::store::CommitError;
 use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable};

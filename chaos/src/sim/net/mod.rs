@@ -10,13 +10,12 @@ use std::time::Duration;
 
 use lyncpin_cluster::health::Probe;
 use lyncpin_cluster::machine::Command;
-use lyncpin_cluster::messages::AppendAnswer;
 use lyncpin_cluster::raft::{Types, Vote};
 use lyncpin_cluster::replica::Proposed;
-use lyncpin_cluster::snapshot_transfer::SnapshotTransfer;
+use lyncpin_cluster::snapshot::SnapshotTransfer;
 use lyncpin_cluster::standings::VoterState;
 use lyncpin_cluster::store::CommitError;
-use lyncpin_cluster::wire;
+use lyncpin_cluster::wire::{self, AppendAnswer};
 use openraft::raft::{
     AppendEntriesRequest, SnapshotResponse, TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
 };

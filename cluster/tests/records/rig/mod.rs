@@ -9,15 +9,13 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_cluster::log::disk::Disk;
+use lyncpin_cluster::log::disk::{Disk, StoreDisk};
 use lyncpin_cluster::log::files::FileDisk;
 use lyncpin_cluster::log::identity::Identity;
 use lyncpin_cluster::log::sled::{SledDisk, Sync};
-use lyncpin_cluster::log::store_disk::StoreDisk;
-use lyncpin_cluster::log::store_folder;
-use lyncpin_cluster::log::{Log, OpenError};
+use lyncpin_cluster::log::{Log, OpenError, store_folder};
 use lyncpin_cluster::raft::{Entry, LogId, SnapshotMeta};
-use lyncpin_cluster::snapshot_format::SnapshotImage;
+use lyncpin_cluster::snapshot::SnapshotImage;
 use lyncpin_cluster::{Change, Claims, Command, Incarnation, Machine};
 use openraft::EntryPayload;
 use openraft::entry::RaftEntry;

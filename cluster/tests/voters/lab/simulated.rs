@@ -9,14 +9,13 @@ use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use lyncpin_cluster::health::Probe;
-use lyncpin_cluster::log::memory::MemoryDisk;
+use lyncpin_cluster::log::disk::MemoryDisk;
 use lyncpin_cluster::log::{Log, Mode};
 use lyncpin_cluster::node::{FEATURE_LEVEL, LocalNode, failure_detector, watchdog};
-use lyncpin_cluster::raft::{Types, Vote, Voter};
+use lyncpin_cluster::raft::{Timers, Types, Vote, Voter};
 use lyncpin_cluster::replica::{Parts, Peers, Proposed, Replica};
-use lyncpin_cluster::snapshot_transfer::SnapshotTransfer;
+use lyncpin_cluster::snapshot::SnapshotTransfer;
 use lyncpin_cluster::standings::VoterState;
-use lyncpin_cluster::timers::Timers;
 use lyncpin_cluster::{Change, Claims, Command, CommitError, FencedStore};
 use openraft::async_runtime::WatchReceiver;
 use openraft::errors::{RPCError, ReplicationClosed, StreamingError, Unreachable};

@@ -11,11 +11,10 @@ use lyncpin_proto::machine::dial_plan::Origin;
 
 use super::{BridgeKind, Channels};
 use crate::asterisk::block::Block;
-use crate::asterisk::channel::unescaped;
-use crate::asterisk::channel::{Channel, ChannelId, Dial, DialState, Presentation, Stage, given};
+use crate::asterisk::channel::{Channel, ChannelId, Dial, DialState, Presentation, Stage, given, unescaped};
 use crate::asterisk::dial_plan::CONTEXT;
-use crate::asterisk::number::{number, passed_to_line};
 use crate::asterisk::originated::Purpose;
+use crate::asterisk::party::{number, passed_to_line};
 use crate::asterisk::route::{NO_CIRCUIT, Progress, Route, USER_BUSY, is_refusal};
 use crate::asterisk::stand_in::is_first_half;
 

@@ -10,8 +10,8 @@ use lyncpin_proto::id::Timestamp;
 use super::{BridgeKind, Channels};
 use crate::asterisk::block::Block;
 use crate::asterisk::channel::{Channel, ChannelId, Dial, DialState, Presentation, Stage};
-use crate::asterisk::number::passed_to_line;
 use crate::asterisk::originated::Purpose;
+use crate::asterisk::party::passed_to_line;
 use crate::asterisk::route::{Progress, Route, USER_BUSY, is_dialling};
 
 /// Variables in each row. Never add a function of the channel driver, such as CHANNEL(rtp,hold): `Status` locks the

@@ -10,7 +10,7 @@ use crate::Output;
 use crate::asterisk::actions::read_database;
 use crate::asterisk::channel::Channel;
 use crate::asterisk::channels::Channels;
-use crate::asterisk::number::is_feature_code;
+use crate::asterisk::party::is_feature_code;
 use crate::asterisk::plan::logged_in_user;
 use crate::asterisk::watch::query;
 

@@ -9,10 +9,10 @@ use super::{Goal, Planner, Step, Steps, fallback};
 use crate::asterisk::actions::{NORMAL_CLEARING, hang_up};
 use crate::asterisk::block::Action;
 use crate::asterisk::channel::{Channel, ChannelId, DialState, Presentation, Stage};
+use crate::asterisk::examination::Module;
 use crate::asterisk::job::STEP_TIMEOUT_MS;
-use crate::asterisk::modules::Module;
-use crate::asterisk::number::number;
 use crate::asterisk::originated::replacement_id;
+use crate::asterisk::party::number;
 use crate::asterisk::view::{Leg, view};
 
 /// `event`: `talk` answers a ringing call and resumes a held one, `hold` holds it.

@@ -10,7 +10,7 @@ use crate::asterisk::actions::{read, read_on};
 use crate::asterisk::block::Action;
 use crate::asterisk::channel::{Channel, Stage};
 use crate::asterisk::dial_plan::NO_FORWARDING;
-use crate::asterisk::modules::Module;
+use crate::asterisk::examination::Module;
 use crate::asterisk::phones::{self, ADDRESS, ALLOW_EVENTS, USER_AGENT, allows_talk, is_desk_phone};
 
 /// Contacts of one endpoint that are considered. FreePBX allows 100, and sites use a handful.

@@ -7,7 +7,7 @@ use lyncpin_proto::csta::{FORWARDING_TYPES, Failure, Features, ForwardItem, Outc
 use super::{Finish, Plan, Planned, Planner, Step, device_of, is_plain, setting};
 use crate::asterisk::actions::{read, read_database};
 use crate::asterisk::block::Action;
-use crate::asterisk::modules::Module;
+use crate::asterisk::examination::Module;
 use crate::asterisk::monitors::Endpoint;
 use crate::asterisk::refusal::Refusal;
 

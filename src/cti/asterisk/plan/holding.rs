@@ -8,15 +8,14 @@ use lyncpin_proto::config::SideEffect;
 use lyncpin_proto::csta::{ConnectionId, DeviceRef, Failure, LocalState};
 
 use super::answering::{notify, second_call};
-use super::calls::end;
-use super::{Goal, Planned, Planner, Step, Steps, fallback, is_plain, setting};
+use super::{Goal, Planned, Planner, Step, Steps, end, fallback, is_plain, setting};
 use crate::asterisk::actions::{NORMAL_CLEARING, RECORDING, hang_up, mute, read_on};
 use crate::asterisk::block::Action;
 use crate::asterisk::channel::{Channel, ChannelId, Stage};
 use crate::asterisk::channels::{BridgeKind, End};
 use crate::asterisk::dial_plan::{entering, local_pair, taking};
+use crate::asterisk::examination::Module;
 use crate::asterisk::hold_channel;
-use crate::asterisk::modules::Module;
 use crate::asterisk::originated::{hold_id, second_half};
 use crate::asterisk::refusal::Refusal;
 use crate::asterisk::view::Leg;
@@ -143,5 +142,45 @@ impl Planner<'_> {
         };
         Ok([vec![Step::Send(writes)], second_call(originate, channel, &presented), end([channel], NORMAL_CLEARING)]
             .concat())
+    }
+}
+
+// Two calls at a phone that has call waiting off. A [`hold_channel`] has the held one.
+
+impl Planner<'_> {
+    /// Gives the phone's calls to hold channels, so that it accepts another one.
+    pub(super) fn free_line(&self, device: &str) -> Steps {
+        if self.allowed(SideEffect::Resume).is_err() || !self.can_name_extension(device) {
+            return Err(Refusal::no_second_call().into());
+        }
+        let mut steps = Vec::new();
+        for channel in self.channels.of_device(device) {
+            if channel.is_hold_channel() {
+                let recall = hold_channel::ringing_recall(channel, self.channels);
+                steps.extend(recall.map(|recall| end([recall], NORMAL_CLEARING)).unwrap_or_default());
+            } else if channel.stage == Stage::Up {
+                steps.extend(self.keep(channel, device)?);
+            }
+        }
+        steps.push(Step::RepeatIfBusy);
+        Ok(steps)
+    }
+
+    fn keep(&self, channel: &Channel, device: &str) -> Steps {
+        let (leg, _) = self.leg(&ConnectionId::new(&*channel.call, device))?;
+        if leg.call.parties.values().any(|state| *state == LocalState::Fail) {
+            // Only the busy tone is left of this call.
+            return Ok(end([channel], NORMAL_CLEARING));
+        }
+        self.may_leave(channel)?;
+        let (writes, originate) = hold_channel::open(device, self.music_for(channel, device)?);
+        let originate = originate.with("Variable", &format!("CALLERID(num)={}", channel.number));
+        Ok([vec![Step::Send(writes)], self.replace(&leg, channel, originate)?].concat())
+    }
+
+    /// Resumes a kept call. `follows_clear`: the phone's other call ends first.
+    pub(super) fn return_to_phone(&self, leg: &Leg, kept: &Channel, device: &str, follows_clear: bool) -> Steps {
+        let free = if follows_clear { vec![Step::RepeatIfBusy] } else { self.free_line(device)? };
+        Ok([free, self.replace(leg, kept, self.call_phone(device, self.in_use(device), true)?)?].concat())
     }
 }

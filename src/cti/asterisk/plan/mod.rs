@@ -5,16 +5,11 @@
 //! so a changed context or another phone counts at once.
 
 mod answering;
-mod calls;
-mod codecs;
 mod contacts;
-mod destination;
 mod dialling;
-mod digits;
 mod features;
 mod holding;
 mod joining;
-mod keeping;
 mod users;
 
 use std::collections::BTreeSet;
@@ -30,11 +25,15 @@ use super::actions::read;
 use super::block::Action;
 use super::channel::{Channel, DialState};
 use super::channels::Channels;
+use super::examination::Module;
 use super::job::{Answers, Fallback, Finish, Goal, Step};
-use super::modules::Module;
 use super::phones::Phones;
 use super::refusal::Refusal;
 use super::view::{Leg, view};
+use crate::asterisk::actions::{NORMAL_CLEARING, hang_up, read_on};
+use crate::asterisk::dial_plan::local_pair;
+use crate::asterisk::originated::{hang_up_id, is_join_of};
+use crate::asterisk::route::USER_BUSY;
 
 /// The data from which a plan is made.
 pub struct Planner<'a> {
@@ -219,5 +218,85 @@ pub fn device_of(service: &Service) -> &str {
         | Service::TransferCall { held: call, .. }
         | Service::SingleStepTransferCall { active: call, .. } => &call.device,
         _ => "",
+    }
+}
+
+// Clearing.
+
+impl<'a> Planner<'a> {
+    /// The channels of a call at its device. It may ring at several contacts.
+    fn channels_of(&self, call: &ConnectionId) -> impl Iterator<Item = &'a Channel> {
+        self.channels.of_device(&call.device).filter(|channel| *channel.call == *call.call)
+    }
+
+    fn clear(&self, call: &ConnectionId) -> Steps {
+        let (leg, channel) = self.leg(call)?;
+        if leg.call.local == LocalState::Alerting {
+            // With the cause "busy", the caller's dial plan continues as if the phone had refused.
+            return Ok(end(self.channels_of(call), USER_BUSY));
+        }
+        let steps = end(self.channels_of(call), NORMAL_CLEARING);
+        if channel.dialled.is_some() || !self.is_queue_member(channel)? {
+            return Ok(steps);
+        }
+        // A queue does not notice the action `Hangup`, and would log that the caller has hung up.
+        let (writes, originate) = local_pair(
+            &hang_up_id(&channel.id),
+            ("SoftHangup", &channel.name),
+            "brief",
+            &[("Answer", ""), ("Wait", "2")],
+        );
+        Ok(vec![Step::Try(writes), Step::Command(originate, Goal::Ended(channel.id.clone()), Ok(steps))])
+    }
+
+    /// Whether a queue has called this channel directly, without a Local pair.
+    fn is_queue_member(&self, channel: &Channel) -> Planned<bool> {
+        Ok(self.query([read_on(&channel.id, "CHANNEL(appname)")])? == ["AppQueue"])
+    }
+
+    /// Only the host of a conference ends it for all. In every other call the phone could only leave.
+    fn clear_all(&self, call: &ConnectionId) -> Steps {
+        let (_, channel) = self.leg(call)?;
+        let far_ends = self.channels.far_ends(channel);
+        let is_host =
+            !far_ends.has_room && self.channels.bridged_with(channel).any(|member| is_join_of(&channel.id, &member.id));
+        let others = far_ends.parties().filter(|_| is_host).map(|party| hang_up(&party.id, NORMAL_CLEARING));
+        Ok([vec![Step::Try(others.collect())], self.clear(call)?].concat())
+    }
+}
+
+/// Hangs up these channels and waits for their ends. One that ends by itself meanwhile is no failure.
+fn end<'a>(channels: impl IntoIterator<Item = &'a Channel>, cause: u16) -> Vec<Step> {
+    let ended = |channel: &Channel| (hang_up(&channel.id, cause), Step::Until(Goal::Ended(channel.id.clone())));
+    let (actions, ends): (Vec<_>, Vec<_>) = channels.into_iter().map(ended).unzip();
+    [vec![Step::Try(actions)], ends].concat()
+}
+
+// Digits that a user presses in the client during a call.
+
+/// Duration of each digit.
+const DIGIT_MS: u64 = 100;
+const DIGITS_MAX: usize = 32;
+
+impl Planner<'_> {
+    /// Asterisk receives the digits on the user's own channel, as from the phone's keys. So they reach a prompt that
+    /// runs before the call is connected. To send them on another channel is unsafe: `PlayDTMF` then calls the channel
+    /// driver without a lock, also if the channel has just ended.
+    fn digits(&self, call: &ConnectionId, characters: &str) -> Steps {
+        let (leg, channel) = self.leg(call)?;
+        if leg.call.local != LocalState::Connected {
+            return Err(Failure::invalid_connection_state().into());
+        }
+        let is_digit = |c: char| c.is_ascii_digit() || matches!(c, '*' | '#' | 'A'..='D');
+        if characters.is_empty() || characters.len() > DIGITS_MAX || !characters.chars().all(is_digit) {
+            return Err(Failure::invalid_parameter_value().into());
+        }
+        let play = |digit: char| {
+            let play = Action::new("PlayDTMF").with("Channel", &channel.id).with("Digit", &digit.to_string());
+            let play = play.with("Duration", &DIGIT_MS.to_string()).with("Receive", "true");
+            // Asterisk only queues the digit.
+            [Step::Send(vec![play]), Step::Pause(DIGIT_MS)]
+        };
+        Ok(characters.chars().flat_map(play).collect())
     }
 }

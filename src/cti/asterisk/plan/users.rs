@@ -6,7 +6,7 @@ use lyncpin_proto::config::AstDb;
 use super::{Planned, Planner, setting};
 use crate::asterisk::actions::{read, read_database};
 use crate::asterisk::block::Action;
-use crate::asterisk::number::{caller_id, is_extension};
+use crate::asterisk::party::{caller_id, is_extension};
 
 /// The query for the user who is logged in at a device of FreePBX. The answer is `none` after a log-out.
 pub fn logged_in_user(device: &str) -> Action {

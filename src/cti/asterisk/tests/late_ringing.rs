@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use lyncpin_proto::machine::call_journal::result::CallResult;
+use lyncpin_proto::machine::call_journal::CallResult;
 
 use super::*;
 

@@ -13,7 +13,7 @@ use std::sync::Arc;
 
 use lyncpin_proto::csta::LocalState;
 use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::call_journal::result::{CallFailure, CallResult};
+use lyncpin_proto::machine::call_journal::{CallFailure, CallResult};
 use lyncpin_proto::machine::party::unmarked;
 use lyncpin_proto::machine::whole_call::{Answer, CallChange, CallNews, End, NamedParty, Part, WholeCall};
 
@@ -21,8 +21,7 @@ use super::questions::Lending;
 use super::{Member, party, party_at};
 use crate::asterisk::channel::{Channel, ChannelId, Presentation, Stage};
 use crate::asterisk::channels::{self, Channels};
-use crate::asterisk::number::{is_extension, is_respelling};
-use crate::asterisk::party::is_clarified;
+use crate::asterisk::party::{is_clarified, is_extension, is_respelling};
 use crate::asterisk::report::{cause, only_party, refusal_for};
 use crate::asterisk::route::{ANSWERED_ELSEWHERE, CALL_REJECTED, USER_BUSY, is_refusal};
 use crate::asterisk::view::{Leg, device_of, precedence, view_of};

@@ -5,7 +5,7 @@ use lyncpin_proto::machine::dial_plan::Origin;
 use lyncpin_proto::machine::party::Party;
 use lyncpin_proto::machine::whole_call::NamedParty;
 
-use crate::asterisk::number::{is_extension, number};
+use crate::asterisk::party::{is_extension, number};
 
 /// `text`: a caller ID, or a marked party. `name`: as a phone shows it. `first_name`: as it has arrived, or empty.
 pub(super) fn party(text: &str, name: &str, first_name: &str) -> NamedParty {

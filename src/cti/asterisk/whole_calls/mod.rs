@@ -30,9 +30,8 @@ use super::Output;
 use super::block::Block;
 use super::channel::{Channel, ChannelId, Presentation};
 use super::channels::{Change, Channels};
-use super::number::{is_extension, is_feature_code};
 use super::originated::Purpose;
-use super::party::called_on_trunk;
+use super::party::{called_on_trunk, is_extension, is_feature_code};
 
 /// The events of one step arrive within this time, and give one report.
 const COLLECT_MS: u64 = 30;

@@ -13,7 +13,7 @@ use crate::asterisk::block::{Action, Block};
 use crate::asterisk::channel::{Channel, Presentation};
 use crate::asterisk::channels::Channels;
 use crate::asterisk::job::Answers;
-use crate::asterisk::number::number;
+use crate::asterisk::party::number;
 use crate::asterisk::plan::{Planner, Stop, logged_in_user, setting};
 use crate::asterisk::watch::query;
 

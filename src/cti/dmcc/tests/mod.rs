@@ -4,7 +4,7 @@ mod private;
 
 use lyncpin_proto::csta::{Event, LocalState, MonitorObject};
 
-use super::login::PROTOCOL_BASE;
+use super::PROTOCOL_BASE;
 use super::*;
 use crate::csta::app_session;
 use crate::csta::frame::{self, FrameReader};

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use hyper::StatusCode;
 use hyper::header::{HeaderMap, SET_COOKIE};
-use lyncpin_cluster::runtime::boxed::spawn_task;
+use lyncpin_cluster::runtime::spawn_task;
 use lyncpin_proto::config::SecretError;
 use lyncpin_proto::machine::link::LoginBackoff;
 use parking_lot::Mutex;

@@ -1,7 +1,6 @@
 //! The HTTP client behind a link: it carries out the driver's requests in the sessions that it has opened.
 
 mod login;
-mod users;
 
 use std::collections::HashMap;
 use std::io;
@@ -12,10 +11,12 @@ use std::time::Duration;
 
 use http_body_util::{BodyExt, Full};
 use hyper::body::Bytes;
-use hyper::header::{ACCEPT, ACCEPT_LANGUAGE, CONTENT_LENGTH, CONTENT_TYPE, COOKIE};
+use hyper::header::{ACCEPT, ACCEPT_LANGUAGE, CONTENT_LENGTH, CONTENT_RANGE, CONTENT_TYPE, COOKIE, HeaderMap, RANGE};
 use hyper::{Request as HttpRequest, StatusCode};
-use lyncpin_cluster::runtime::boxed::{spawn_blocking, spawn_task};
+use lyncpin_cluster::runtime::{spawn_blocking, spawn_task};
 use lyncpin_proto::config::Cti;
+use lyncpin_proto::machine::phone_book::NamedPhone;
+use lyncpin_proto::machine::user_list::PERSON_CHARS_MAX;
 use parking_lot::Mutex;
 use serde_json::Value;
 use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncWrite, AsyncWriteExt, BufReader, DuplexStream, ReadBuf, split};
@@ -329,5 +330,74 @@ fn answered(answer: Result<Answer, NoAnswer>) -> Arrival {
     match answer {
         Ok(answer) => Arrival::Answer { status: answer.status.as_u16(), body: json_of(&answer) },
         Err(error) => Arrival::Failed { why: error.to_string() },
+    }
+}
+
+/// With this filter, the right to view the users is enough.
+const USERS: &str = "/configuration/users?select=extension&rightsFilter=view";
+/// The contact centre sends no more users in one answer.
+const PAGE: usize = 200;
+const USERS_MAX: usize = 20_000;
+
+impl Client {
+    /// The names of all users who have an extension.
+    async fn names(&self, session: &Session) -> Arrival {
+        let (mut first, mut phones) = (0, Vec::new());
+        loop {
+            let mut call = session.call(Method::Get, USERS, &Value::Null, JSON);
+            if let Ok(range) = format!("items={first}-{}", first + PAGE - 1).parse() {
+                call.headers_mut().insert(RANGE, range);
+            }
+            let answer = match self.http.call(&session.host, call).await {
+                Ok(answer) if answer.status.is_success() => answer,
+                other => return answered(other),
+            };
+            let body = json_of(&answer);
+            let users = body["items"].as_array().map(Vec::as_slice).unwrap_or_default();
+            phones.extend(users.iter().filter_map(named));
+            first += users.len();
+            if users.is_empty() || first >= total(&answer.headers).min(USERS_MAX) {
+                return Arrival::Names { phones };
+            }
+        }
+    }
+}
+
+/// Number of all users: `Content-Range: items 0-199/1050`. 0: this page is the only one.
+fn total(headers: &HeaderMap) -> usize {
+    let range = headers.get(CONTENT_RANGE).and_then(|range| range.to_str().ok());
+    range.and_then(|range| range.rsplit('/').next()?.trim().parse().ok()).unwrap_or(0)
+}
+
+/// `None`: the user has no extension, or only the name of their account.
+fn named(user: &Value) -> Option<NamedPhone> {
+    let (account, extension) = (&user["configurationId"], user["extension"].as_str()?.trim());
+    let name = account["displayName"].as_str()?.trim();
+    let is_account = account["id"].as_str().is_some_and(|id| id.eq_ignore_ascii_case(name));
+    if name.is_empty() || is_account || extension.is_empty() {
+        return None;
+    }
+    let name = name.chars().take(PERSON_CHARS_MAX).collect();
+    Some(NamedPhone { device: extension.to_owned(), name, number: extension.to_owned() })
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_user_needs_an_extension_and_a_name_of_their_own() {
+        let user = |id: &str, name: &str, extension: Value| {
+            let user = json!({"configurationId": {"id": id, "displayName": name}, "extension": extension});
+            named(&user).map(|phone| (phone.device, phone.name))
+        };
+        assert_eq!(user("ann", "Ann Beck ", "5101".into()), Some(("5101".into(), "Ann Beck".into())));
+        for (id, name, extension) in
+            [("ann", "Ann", "5101".into()), ("ann", "Ann Beck", Value::Null), ("ann", "", "5101".into())]
+        {
+            assert_eq!(user(id, name, extension), None, "{name:?}");
+        }
     }
 }

@@ -11,22 +11,18 @@
 //!   wanted status is sent again 30 s later. After that, the expiry or the next renewal corrects it.
 
 mod account;
-mod lookups;
-mod pace;
-mod request;
 #[cfg(test)]
 mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 use std::sync::Arc;
 
+use lyncpin_cluster::backoff::Backoff;
 use lyncpin_proto::id::Timestamp;
 
-use self::account::{Account, Task};
+use self::account::{Account, Lookups, Task};
 pub(crate) use self::account::{EXPIRY_MINUTES, Mark};
-use self::lookups::Lookups;
-use self::pace::Pace;
-pub(crate) use self::request::{Action, ObjectId, Outcome, Request};
 
 /// Marks in one commit.
 const BATCH_MAX: usize = 256;
@@ -250,4 +246,96 @@ impl Statuses {
         }
         result
     }
+}
+
+/// A caller that is late may catch up on this much time.
+const BURST_MS: u64 = 200;
+const IN_FLIGHT_MAX: usize = 64;
+const BACKOFF: Backoff = Backoff { first_ms: 100, ceiling_ms: 15_000 };
+
+/// Spaces requests evenly. It starts without credit, so a successor need not know what was sent before.
+#[derive(Debug)]
+struct Pace {
+    interval_us: u64,
+    next_us: u64,
+    in_flight: usize,
+    /// In a row. Requests that were in flight together count once.
+    failures: u32,
+    failed_at: Timestamp,
+}
+
+impl Pace {
+    pub fn new(per_second: u32, now: Timestamp) -> Self {
+        let interval_us = 1_000_000_u64.div_ceil(per_second.max(1).into());
+        Self { interval_us, next_us: now.0 * 1_000, in_flight: 0, failures: 0, failed_at: now }
+    }
+
+    pub fn allows(&self, now: Timestamp) -> bool {
+        let backs_off = self.failures > 0 && now < self.failed_at.after_ms(BACKOFF.delay_ms(self.failures));
+        !backs_off && self.in_flight < IN_FLIGHT_MAX && self.next_us <= now.0 * 1_000
+    }
+
+    pub fn sent(&mut self, now: Timestamp) {
+        self.in_flight += 1;
+        self.next_us = self.next_us.max(now.0.saturating_sub(BURST_MS) * 1_000) + self.interval_us;
+    }
+
+    pub fn answered(&mut self, has_failed: bool, sent_at: Timestamp, now: Timestamp) {
+        self.in_flight -= 1;
+        if !has_failed {
+            self.failures = 0;
+        } else if sent_at >= self.failed_at {
+            self.failures = self.failures.saturating_add(1);
+            self.failed_at = now;
+        }
+    }
+}
+
+// Requests to Graph and their outcomes, as values.
+
+/// The GUID of an account in Entra ID. It is a number, so it is safe in a path and in a key.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct ObjectId(u128);
+
+impl ObjectId {
+    pub(crate) fn parse(text: &str) -> Option<Self> {
+        let id = Self(u128::from_str_radix(&text.replace('-', ""), 16).ok()?);
+        id.to_string().eq_ignore_ascii_case(text).then_some(id)
+    }
+}
+
+impl fmt::Display for ObjectId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let hex = format!("{:032x}", self.0);
+        write!(f, "{}-{}-{}-{}-{}", &hex[..8], &hex[8..12], &hex[12..16], &hex[16..20], &hex[20..])
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Action {
+    /// Finds the account of this SIP address.
+    Find(Arc<str>),
+    Set(ObjectId),
+    Clear(ObjectId),
+}
+
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct Request {
+    pub action: Action,
+    sent_at: Timestamp,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Outcome {
+    /// The status is set, or is gone.
+    Done,
+    Found(ObjectId),
+    NoAccount,
+    /// Graph forbids the change for this account. That delays no other one.
+    Forbidden,
+    /// Unless it `is_definite`, the request may have taken effect, or may still do so.
+    Failed {
+        is_definite: bool,
+        retry_after_ms: Option<u64>,
+    },
 }

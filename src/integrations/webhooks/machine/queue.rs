@@ -16,8 +16,7 @@ use lyncpin_cluster::backoff::Backoff;
 use lyncpin_proto::config::{WebhookEvent, Webhooks};
 use lyncpin_proto::id::Timestamp;
 
-use super::attempt::Attempt;
-use super::report::Report;
+use super::{Attempt, Report};
 
 /// In each [`Lane`]: 80 events a second, if the receiver answers in 200 ms.
 const IN_FLIGHT_MAX: usize = 16;

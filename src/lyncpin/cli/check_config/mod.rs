@@ -1,7 +1,5 @@
 //! `lyncpin check-config`: reports every fault of a configuration, its users and the files it names.
 
-mod access;
-mod costly_defaults;
 pub(super) mod named_files;
 
 use std::io::{self, Write};
@@ -10,8 +8,10 @@ use std::process::ExitCode;
 
 use clap::Args;
 use lyncpin_presence as presence;
-use lyncpin_proto::config::{Checked, Config, Diagnostic, LastGood, NO_NAME, Severity, load, reference, sort};
-use lyncpin_proto::text::plural::counted;
+use lyncpin_proto::config::{
+    Checked, Config, Diagnostic, LastGood, Lines, NO_NAME, Network, Severity, VoterRole, load, reference, sort,
+};
+use lyncpin_proto::text::counted;
 use lyncpin_users::active_directory::{attribute_faults, filter_fault};
 use lyncpin_users::files::{UsersFileWatch, contacts, dial_plan, unknown_groups, unstated_prefix};
 use serde::Serialize;
@@ -84,9 +84,8 @@ impl Report {
     /// upgrade, and one whose users file is held back starts with its copy.
     fn strict(path: &Path) -> Self {
         let checked = load(path);
-        let of_access =
-            if checked.has_faults() { Vec::new() } else { access::check_access(&checked.config, &checked.lines) };
-        let notes = costly_defaults::costly_defaults(&checked);
+        let of_access = if checked.has_faults() { Vec::new() } else { check_access(&checked.config, &checked.lines) };
+        let notes = costly_defaults(&checked);
         let changed_default = unstated_without_quorum(&checked);
         let (Self { file, links, users, problems: mut diagnostics, .. }, config, users_file) =
             Self::from_checked(path, checked);
@@ -198,5 +197,97 @@ impl std::fmt::Display for Report {
             writeln!(f, "\nnote: {note}")?;
         }
         Ok(())
+    }
+}
+
+// Warnings about a configuration that may rely on access for programs on its own machine, which no default grants.
+
+const PEERS: &str = "sip.trusted_peers";
+
+fn check_access(config: &Config, lines: &Lines) -> Vec<Diagnostic> {
+    let diagnostics = [new_token(config), no_front_ends(config, lines), whole_machine(config)].into_iter().flatten();
+    diagnostics.map(|diagnostic| Diagnostic { line: lines.of(&diagnostic.key), ..diagnostic }).collect()
+}
+
+/// Ends with the next start, which creates the file.
+fn new_token(config: &Config) -> Option<Diagnostic> {
+    let file = config.own_token_file().filter(|file| !file.exists())?;
+    let diagnostic = Diagnostic::warning("new_token", "admin.secret_file").allowed(format!(
+        "the admin port needs a token, also on this machine; the next start writes one to {}",
+        file.display()
+    ));
+    Some(diagnostic.remedy("`lyncpin ctl` finds it there; give it to other programs that use the port"))
+}
+
+/// The settings seem to be meant for Lync, but no front end may connect.
+fn no_front_ends(config: &Config, lines: &Lines) -> Option<Diagnostic> {
+    let sip = &config.sip;
+    let has_other_users = config.phone_page.is_on() || config.trunk.is_on();
+    let has_tls = sip.listen.iter().any(|address| address.security.is_secure());
+    let expects_lync = !has_other_users || has_tls || lines.has("sip.listen");
+    (expects_lync && sip.trusted_peers.is_empty() && !lines.has(PEERS) && !config.is_witness()).then(|| {
+        Diagnostic::warning("no_front_ends", PEERS)
+            .allowed("no front end may connect, not even one on this machine")
+            .remedy("list their addresses, with \"127.0.0.1\" for a proxy on this machine; without Lync, write []")
+    })
+}
+
+/// The admin page of the previous release has filled these two addresses in, and has stored them with the front ends.
+fn whole_machine(config: &Config) -> Option<Diagnostic> {
+    let is_listed = |text: &str| text.parse::<Network>().is_ok_and(|own| config.sip.trusted_peers.contains(&own));
+    (is_listed("127.0.0.1") && is_listed("::1")).then(|| {
+        Diagnostic::warning("machine_trusted", PEERS)
+            .allowed("with 127.0.0.1 and ::1, every program on this machine can call from any phone")
+            .remedy("remove both; keep one only for a proxy on this machine")
+    })
+}
+
+// Names the defaults that record more calls, or use more monitors, than the file shows.
+
+fn costly_defaults(Checked { config, lines, .. }: &Checked) -> Vec<String> {
+    let mut notes = Vec::new();
+    if config.calls.watch.is_none() && config.has_webhooks() {
+        notes.push(
+            "webhooks get the calls of all phones. To send only those of people who are signed in, set watch = false in [calls]"
+                .to_owned(),
+        );
+    }
+    let is_pair = config.cluster.voter.iter().filter(|voter| voter.role != VoterRole::Witness).count() > 1;
+    for (n, link) in config.cti.iter().enumerate() {
+        let is_default = !lines.has(&format!("cti[{n}].standby_monitors"));
+        if is_pair && is_default && link.has_standby_monitors() && !link.has_whole_calls() {
+            let name = &link.name;
+            notes.push(format!(
+                "the link {name} uses two monitors for each phone. If you pay for each, set standby_monitors = false"
+            ));
+        }
+    }
+    notes
+}
+
+#[cfg(test)]
+mod tests {
+    use lyncpin_proto::config::examine;
+
+    use super::*;
+
+    #[test]
+    fn only_a_file_that_may_rely_on_local_access_is_named() {
+        const TOKEN: &str = "[admin]\nsecret_file = 'token'\n";
+        const PAGE: &str = "[phone_page]\nlisten = ['tcp://127.0.0.1:8080']\n";
+        for (parts, expected) in [
+            (["", ""], "new_token no_front_ends"),
+            (["[admin]\nlisten = []\n", PAGE], ""),
+            ([TOKEN, PAGE], ""),
+            ([TOKEN, "[sip]\ntrusted_peers = []"], ""),
+            ([TOKEN, "[sip]\ntrusted_peers = ['127.0.0.1']"], ""),
+            ([TOKEN, "[sip]\ntrusted_peers = ['127.0.0.1', '::1', '192.0.2.10']"], "machine_trusted"),
+            ([PAGE, "[sip]\nlisten = ['tcp://127.0.0.1:5070']"], "new_token no_front_ends"),
+        ] {
+            let checked = examine(&parts.concat());
+            let rules: Vec<_> =
+                check_access(&checked.config, &checked.lines).iter().map(|diagnostic| diagnostic.rule).collect();
+            assert_eq!(rules.join(" "), expected, "{parts:?}");
+        }
     }
 }

@@ -14,19 +14,19 @@ use lyncpin_admin::{NodeView, OPERATOR_HEADER};
 use lyncpin_node::countdown::StallTimer;
 use lyncpin_node::transport::is_about_certificate;
 use lyncpin_proto::config::{SecretError, SecretSource, load, pem};
-use lyncpin_proto::text::plural::counted;
+use lyncpin_proto::text::counted;
 use lyncpin_site::accounts::routes::sign_in::SignedInView;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Value, json};
+use ureq::http::Response;
 use ureq::tls::{PemItem, RootCerts};
 use ureq::typestate::WithBody;
-use ureq::{Agent, Body, RequestBuilder, SendBody, http::Response};
+use ureq::{Agent, Body, RequestBuilder, SendBody};
 
 use super::Failed;
 use crate::cli::check_directory::UNREADABLE;
 use crate::cli::installed::{configs, demo_config};
-use crate::cli::password;
-use crate::cli::tls_config;
+use crate::cli::{password, tls_config};
 
 const DEFAULT: &str = "http://127.0.0.1:8480";
 /// Time-out of a request. A new voter may need a whole snapshot.

@@ -2,10 +2,8 @@
 
 mod account;
 mod call;
-mod certificate;
 mod check;
 mod config;
-mod crm_token;
 mod history;
 mod prepare_stop;
 mod recover;
@@ -26,19 +24,17 @@ use lyncpin_proto::config::write_private;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use self::account::Account;
+use self::account::{Account, CrmToken};
 pub(crate) use self::call::NodeOptions;
 pub(super) use self::call::{Call, Method, escaped};
-use self::certificate::Certificate;
 use self::check::Check;
 use self::config::ConfigCommand;
 pub(super) use self::config::until_newest_is_in_use;
-use self::crm_token::CrmToken;
 use self::history::History;
 use self::prepare_stop::PrepareStop;
 use self::recover::Recover;
-use self::setup::NewJoinToken;
 pub(super) use self::setup::create_join_token;
+use self::setup::{Certificate, NewJoinToken};
 pub(super) use self::table::{printable, table};
 use self::trace::Trace;
 use super::duration;

@@ -8,7 +8,7 @@ use lyncpin_admin::{
     ServiceView, SessionView, TakeoverView,
 };
 use lyncpin_node::clock::now_ms;
-use lyncpin_proto::text::plural::counted;
+use lyncpin_proto::text::counted;
 
 /// Writes rows below a header. Each column is as wide as its longest cell.
 pub fn table(out: &mut impl Write, head: &[&str], rows: &[Vec<String>]) -> io::Result<()> {

@@ -7,7 +7,7 @@ use std::time::Duration;
 use clap::Args;
 use lyncpin_node::trace::{Capture, Direction, Line, LineKind};
 use lyncpin_proto::config::create_private;
-use lyncpin_proto::text::plural::counted;
+use lyncpin_proto::text::counted;
 
 use super::Failed;
 use super::call::Call;

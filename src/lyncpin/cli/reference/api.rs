@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::page::{Page, code, prose};
+use super::{Page, code, prose};
 use crate::gateway::api::API;
 
 const INTRODUCTION: &str = "\

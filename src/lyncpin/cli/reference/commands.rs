@@ -3,7 +3,7 @@
 use clap::builder::StyledStr;
 use clap::{Arg, Command, CommandFactory};
 
-use super::page::{Page, code, prose};
+use super::{Page, code, prose};
 use crate::cli::program::Program;
 
 const INTRODUCTION: &str = "\

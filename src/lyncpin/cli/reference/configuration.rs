@@ -2,7 +2,7 @@
 
 use lyncpin_proto::config::site::{Field, Kind, MACHINE_KEYS, SECTIONS, all_fields};
 
-use super::page::{Page, code, prose};
+use super::{Page, code, prose};
 
 const INTRODUCTION: &str = "\
 This page lists every key of the configuration. `lyncpin check-config --reference` prints the same keys as a TOML file

@@ -7,10 +7,10 @@ use std::process::{Command, ExitCode};
 
 use clap::Args;
 use lyncpin_proto::config::site::KeyRing;
-use lyncpin_proto::text::plural::counted;
+use lyncpin_proto::text::counted;
 use lyncpin_site::backup::SavedSite;
 
-use super::error::SetupError;
+use super::SetupError;
 use super::location::Location;
 use crate::cli::ctl::{Failed, exit_status};
 

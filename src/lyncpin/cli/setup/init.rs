@@ -21,10 +21,9 @@ use lyncpin_site::setup::token::MachineRole;
 use lyncpin_site::setup::{ADMIN_PORT, HTTP_PORT, HTTPS_PORT, PHONE_PAGE_PORT, SIP_PORT, page_url, random_bytes};
 use serde_json::{Map, Value, json};
 
+use super::SetupError;
 use super::check_backup::Backup;
-use super::error::SetupError;
-use super::installation::{Installation, MachineOptions};
-use super::machine_file::MachineFile;
+use super::installation::{Installation, MachineFile, MachineOptions};
 use super::restore::{self, RestoreOptions};
 use super::service::Service;
 use crate::cli::ctl::{Call, Failed, Method, create_join_token, exit_status, read};

@@ -18,9 +18,8 @@ use ureq::Agent;
 use ureq::http::StatusCode;
 use ureq::tls::{Certificate, RootCerts, TlsConfig};
 
-use super::error::SetupError;
-use super::installation::{Installation, MachineOptions};
-use super::machine_file::MachineFile;
+use super::SetupError;
+use super::installation::{Installation, MachineFile, MachineOptions};
 use super::service::Service;
 use crate::cli::ctl::{Failed, exit_status, read};
 use crate::cli::tls_config;

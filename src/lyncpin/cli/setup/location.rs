@@ -7,7 +7,7 @@ use lyncpin_proto::config::ListenAddress;
 use lyncpin_proto::config::site::{Sections, set, value_at};
 use serde_json::{Value, json};
 
-use super::error::SetupError;
+use super::SetupError;
 
 const NAME: &str = "sip.fqdn";
 const PAIR_ADDRESS: &str = "pair_address.ip";

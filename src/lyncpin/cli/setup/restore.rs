@@ -3,29 +3,35 @@
 //! A site must never run twice. So every check comes before the first file is written, and a restore that fails later
 //! stops the service that it has started, and removes the data that it has written.
 
-use std::fs::File;
+use std::collections::BTreeSet;
+use std::fs::{self, File};
 use std::io::{self, Seek, Write};
-use std::net::IpAddr;
+use std::net::{IpAddr, TcpStream, ToSocketAddrs};
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
+use base64::Engine;
+use base64::prelude::BASE64_STANDARD;
 use clap::Args;
+use lyncpin_admin::health_checks::{PAIR_QUERY, pair_answer};
 use lyncpin_node::transport::is_own_address;
 use lyncpin_proto::config::site::{Merged, SettingsFolder};
 use lyncpin_site::backup::SavedSite;
 use lyncpin_site::pair_address::address_agent;
 use lyncpin_site::pair_address::protocol::Placement;
 use lyncpin_site::setup::token::MachineRole;
+use lyncpin_site::setup::{ADMIN_PORT, HTTPS_PORT, page_url};
 use rustix::fs::{MemfdFlags, memfd_create};
+use ureq::Agent;
 
+use super::SetupError;
 use super::check_backup::Backup;
-use super::error::SetupError;
 use super::init::{Init, welcome};
 use super::installation::Installation;
-use super::location::{Location, check_ports};
-use super::restore_mark::Stage;
-use super::running_site;
+use super::location::{Location, check_ports, listeners, texts};
 use super::service::Service;
 use crate::cli::ctl::{self, Failed, until_newest_is_in_use};
+use crate::cli::tls_config;
 
 /// The options with which `lyncpin init` begins from a backup.
 #[derive(Debug, Args)]
@@ -124,7 +130,7 @@ impl<'a> Restore<'a> {
         };
 
         if stage != Stage::LacksKey
-            && let Some(place) = running_site::find_running_site(&backup.site, own, own_cluster.as_deref())
+            && let Some(place) = find_running_site(&backup.site, own, own_cluster.as_deref())
         {
             return Err(SetupError::SiteRuns { place });
         }
@@ -195,4 +201,112 @@ fn as_file(site: SavedSite) -> io::Result<File> {
     site.write_to(&mut file)?;
     file.rewind()?;
     Ok(file)
+}
+
+/// How far the restore has come on this machine.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Stage {
+    Empty,
+    Interrupted,
+    /// It has finished without its key, so people may work here.
+    LacksKey,
+}
+
+/// A file that exists while a restore may be repeated. Its first line is empty, or the id of the missing key. A second
+/// line may have the checksum of an interrupted restore's backup.
+pub(super) struct RestoreMark(PathBuf);
+
+impl RestoreMark {
+    pub fn new(data_dir: &Path) -> Self {
+        Self(data_dir.join("restored"))
+    }
+
+    pub fn begin(&self, backup: &Backup) -> io::Result<()> {
+        fs::write(&self.0, text_while_restoring(backup))
+    }
+
+    pub fn finish(&self, missing_key: Option<&str>) -> io::Result<()> {
+        match missing_key {
+            Some(id) => fs::write(&self.0, id),
+            None => self.remove(),
+        }
+    }
+
+    pub fn remove(&self) -> io::Result<()> {
+        match fs::remove_file(&self.0) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+            result => result,
+        }
+    }
+
+    /// For a machine that is set up. `Err`: this backup does not continue a restore.
+    pub fn stage(&self, backup: &Backup) -> Result<Stage, SetupError> {
+        match fs::read_to_string(&self.0) {
+            Ok(text) if text.is_empty() || text == text_while_restoring(backup) => Ok(Stage::Interrupted),
+            Ok(id) if backup.keys.ids().contains(&id) && backup.site.key_ids.contains(&id) => Ok(Stage::LacksKey),
+            Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error.into()),
+            _ => Err(SetupError::NotEmpty),
+        }
+    }
+}
+
+fn text_while_restoring(backup: &Backup) -> String {
+    format!("\n{}", BASE64_STANDARD.encode(&backup.site.checksum))
+}
+
+// Looks for the site of a backup. Beside it, a copy would log in to the phone system, and send every event twice.
+//
+// The site runs if one of its nodes accepts a connection of the cluster, or if Lyncpin answers at one of its pages. A
+// balancer that only accepts the connection proves nothing, and a witness may outlive its nodes.
+
+/// All places are asked at once, so a lost site delays its restore only by this time.
+const TIMEOUT: Duration = Duration::from_secs(5);
+
+/// A place at which the site answers. An interrupted restore, at `own` and with the name `own_cluster`, does not count.
+pub(super) fn find_running_site(site: &SavedSite, own: IpAddr, own_cluster: Option<&str>) -> Option<String> {
+    std::thread::scope(|scope| {
+        let mut probes = Vec::new();
+        for node in &site.nodes {
+            probes.push(scope.spawn(move || accepts(&node.address, own).then(|| node.address.clone())));
+        }
+        for page in pages(site) {
+            probes.push(scope.spawn(move || is_of_another_pair(&page, own_cluster).then_some(page)));
+        }
+        probes.into_iter().find_map(|probe| probe.join().expect("a probe does not panic"))
+    })
+}
+
+/// Both pages, at the site's name, its address, its balancers and its nodes.
+fn pages(site: &SavedSite) -> BTreeSet<String> {
+    let sections = &site.settings.sections;
+    let location = Location::read(sections);
+    let mut hosts = Vec::from_iter(location.name);
+    hosts.extend(location.pair_address.map(|address| address.to_string()));
+    hosts.extend(site.nodes.iter().map(|node| node.host().to_owned()));
+    hosts.extend(texts(sections, "sip.balancers").into_iter().map(str::to_owned));
+    let mut ports = vec![ADMIN_PORT, HTTPS_PORT];
+    ports.extend(listeners(sections, "phone_page.listen").iter().map(|listener| listener.port));
+    let mut pages = BTreeSet::new();
+    for host in &hosts {
+        pages.extend(ports.iter().map(|port| page_url(host, *port)));
+    }
+    pages
+}
+
+fn accepts(node: &str, own: IpAddr) -> bool {
+    let Ok(mut addresses) = node.to_socket_addrs() else { return false };
+    addresses.any(|address| address.ip() != own && TcpStream::connect_timeout(&address, TIMEOUT).is_ok())
+}
+
+fn is_of_another_pair(page: &str, own_cluster: Option<&str>) -> bool {
+    let Ok(answer) = send_request(page) else { return false };
+    answer.starts_with(pair_answer("").trim_end()) && own_cluster.is_none_or(|own| answer != pair_answer(own))
+}
+
+/// The server is not verified, because a backup has no authority. The request contains nothing secret.
+fn send_request(page: &str) -> Result<String, ureq::Error> {
+    let tls = tls_config().disable_verification(true).build();
+    let config = Agent::config_builder().tls_config(tls).timeout_global(Some(TIMEOUT));
+    let agent: Agent = config.max_redirects(0).proxy(None).build().into();
+    agent.get(format!("{page}livez?{PAIR_QUERY}")).call()?.body_mut().read_to_string()
 }

@@ -13,9 +13,8 @@ use lyncpin_proto::config::site::Merged;
 use lyncpin_site::setup::HTTPS_PORT;
 use lyncpin_site::setup::token::MachineRole;
 
-use super::error::SetupError;
-use super::installation::Installation;
-use super::machine_file::ADMIN_TOKEN;
+use super::SetupError;
+use super::installation::{ADMIN_TOKEN, Installation};
 use crate::cli::ctl::{Call, Failed, NodeOptions, read};
 
 /// A new voter may need a whole snapshot.

@@ -15,9 +15,8 @@ use lyncpin_site::setup::token::MachineRole;
 use lyncpin_site::setup::{ADMIN_PORT, VOTER_PORT};
 use toml_edit::{DocumentMut, Item};
 
-use super::error::SetupError;
-use super::installation::Installation;
-use super::machine_file::ctl_address;
+use super::SetupError;
+use super::installation::{Installation, ctl_address};
 use super::service::Service;
 use crate::cli::ctl::{Failed, exit_status};
 

@@ -12,7 +12,7 @@ use axum::response::Html;
 use axum::routing::{get, post};
 use lyncpin_lab::pbx::{Request, stop_server};
 use lyncpin_lab::pbx_control::PbxControl;
-use lyncpin_lab::ports::free_address;
+use lyncpin_lab::process::free_address;
 use lyncpin_node::runtime::spawn_task;
 use tokio::net::TcpListener;
 

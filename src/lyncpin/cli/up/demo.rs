@@ -14,17 +14,18 @@ use lyncpin_lab::accounts::{account, line_of};
 use lyncpin_lab::graph::Graph;
 use lyncpin_lab::pair::Pair;
 use lyncpin_lab::pbx::front_desk::{PARK_NUMBER, QUEUE};
-use lyncpin_lab::pbx::{CallSeen, PartySeen, Request};
+use lyncpin_lab::pbx::{CallSeen, PartySeen, Reply, Request};
 use lyncpin_lab::pbx_control::PbxControl;
-use lyncpin_lab::ports::free_address;
-use lyncpin_lab::webhook_receiver::{Receiver, SECRET};
+use lyncpin_lab::process::free_address;
+use lyncpin_lab::webhook_receiver::{Received, Receiver, SECRET};
 use lyncpin_node::runtime::{spawn_blocking, spawn_task};
 use lyncpin_proto::csta::LocalState;
 use lyncpin_site::accounts::routes::accounts::AccountView;
 use serde_json::json;
+use tokio::time::{sleep, timeout};
 
+use super::crm::{self, CUSTOMERS};
 use super::screen::Screen;
-use super::{crm, first_calls};
 use crate::cli::ctl::{Call, Failed, Method, NodeOptions, read};
 
 /// The password of every account. It is no secret: the pair listens on loopback only, and its phones are simulated.
@@ -215,7 +216,7 @@ On the admin page, add or import contacts for everybody under Phone book.
     pub async fn begin(&self) -> io::Result<()> {
         let alice = self.lync_users.end;
         let dave = self.lync_users.end + PEOPLE.len() - 1;
-        spawn_task(first_calls::make_first_calls(alice.to_string(), self.pbx.clone(), self.receiver.clone()));
+        spawn_task(make_first_calls(alice.to_string(), self.pbx.clone(), self.receiver.clone()));
         self.pbx.request(&Request::OpenFrontDesk).await?;
         self.pbx.request(&Request::Dnd { device: dave.to_string(), on: true }).await.map(drop)
     }
@@ -269,4 +270,44 @@ fn store_accounts(nodes: [SocketAddr; 2], token_file: &Path) -> Result<(), Faile
     } else {
         Err(Failed::Reason("node2 has not received them".to_owned()))
     }
+}
+
+// Alice's first calls in `lyncpin up`. They fill her recent calls while her page is still closed.
+
+const WEBHOOK_TIMEOUT: Duration = Duration::from_secs(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+const TALK: Duration = Duration::from_secs(1);
+
+/// Makes an outgoing, an answered and a missed call. `Err`: the phone system is down.
+pub async fn make_first_calls(phone: String, pbx: PbxControl, receiver: Arc<Receiver>) -> io::Result<()> {
+    let [missed, answered, dialled] = CUSTOMERS.map(|customer| customer.number);
+    for number in [dialled, answered, missed] {
+        let request = match number == dialled {
+            true => Request::Dial { device: phone.clone(), to: number.into() },
+            false => Request::Ring { device: phone.clone(), from: Some(number.into()) },
+        };
+        let Reply::Call { call } = pbx.request(&request).await? else { continue };
+        if number == missed {
+            until_webhook(&receiver, "call.ringing", number).await;
+        } else {
+            pbx.request(&Request::Answer { device: None, call: Some(call.clone()) }).await?;
+            until_webhook(&receiver, "call.answered", number).await;
+            sleep(TALK).await;
+        }
+        pbx.hang_up(number, Some(&call)).await;
+    }
+    Ok(())
+}
+
+/// A call must not end before the pair watches its phone. Its webhook shows that the pair does.
+async fn until_webhook(receiver: &Receiver, kind: &str, number: &str) {
+    let is_wanted =
+        |Received { payload, .. }: &Received| payload["type"] == kind && payload["data"]["number"] == number;
+    let waiting = async {
+        while !receiver.received().iter().any(is_wanted) {
+            sleep(POLL_INTERVAL).await;
+        }
+    };
+    // Err: the list may lack this call.
+    let _ = timeout(WEBHOOK_TIMEOUT, waiting).await;
 }

@@ -4,26 +4,25 @@ mod commands;
 mod crm;
 mod demo;
 mod drill;
-mod first_calls;
 mod kills;
 mod own_phones;
 mod report;
-mod run_folder;
 mod screen;
 mod site;
-mod start;
 mod terminal;
 mod trunk;
-mod users;
 
+use std::fs;
 use std::io::{self, IsTerminal, Write};
-use std::path::PathBuf;
+use std::ops::Deref;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::Args;
 use clap::builder::ArgPredicate;
 use futures_util::future::select_all;
+use lyncpin_lab::pair::{Pair, name_of};
 use serde::Serialize;
 use tokio::signal::unix::{SignalKind, signal};
 
@@ -221,4 +220,62 @@ Ctrl-C stops everything.
         site.answer_calls(calls.as_deref().unwrap_or_default()).await;
         out.show(site.line(calls.map(|calls| calls.len())).await)?;
     }
+}
+
+/// Removed at the end of the run, unless the user named the folder or the run failed. A struct that also
+/// contains processes must declare them before this folder: fields are dropped in that order.
+pub struct RunFolder {
+    path: PathBuf,
+    is_temporary: bool,
+}
+
+impl RunFolder {
+    pub fn create(named: Option<&Path>) -> io::Result<Self> {
+        let temporary = || std::env::temp_dir().join(format!("lyncpin-up-{}", std::process::id()));
+        let path = named.map_or_else(temporary, Path::to_owned);
+        fs::create_dir_all(&path)?;
+        Ok(Self { path, is_temporary: named.is_none() })
+    }
+
+    /// Keeps the folder, because its logs show the cause of a failure. Returns its path.
+    pub fn keep(&mut self) -> &Path {
+        self.is_temporary = false;
+        &self.path
+    }
+}
+
+impl Deref for RunFolder {
+    type Target = Path;
+
+    fn deref(&self) -> &Path {
+        &self.path
+    }
+}
+
+impl Drop for RunFolder {
+    fn drop(&mut self) {
+        if self.is_temporary {
+            // Fails if the folder has been removed already.
+            let _ = fs::remove_dir_all(&self.path);
+        }
+    }
+}
+
+// Waits for the pair of `lyncpin up`. A busy machine may need any time, so only a node that cannot run ends the wait.
+
+/// A node of a busy machine may be fenced a few times. One that exits this often has a lasting cause.
+const STARTS_MAX: u32 = 30;
+const CHECK_INTERVAL: Duration = Duration::from_millis(200);
+
+/// Returns when both nodes serve.
+pub async fn until_started(pair: &Pair) -> io::Result<()> {
+    while pair.until_both_serve(CHECK_INTERVAL).await.is_err() {
+        pair.restart_the_ended()?;
+        for id in [1, 2] {
+            if pair.voter(id, |node| node.starts) > STARTS_MAX {
+                return Err(io::Error::other(format!("{} has exited {STARTS_MAX} times", name_of(id))));
+            }
+        }
+    }
+    Ok(())
 }

@@ -9,16 +9,14 @@ use std::process::{Command, ExitCode};
 
 use clap::Args;
 use lyncpin_lab::pair::{Addresses, Pair};
-use lyncpin_lab::ports::free_address;
+use lyncpin_lab::process::free_address;
 use lyncpin_node::client::UserOptions;
 use lyncpin_proto::config::CtiAddress;
 
-use super::Up;
-use super::run_folder::RunFolder;
 use super::screen::Screen;
 use super::site::{addresses, configure_with};
-use super::start::until_started;
 use super::terminal::Terminal;
+use super::{RunFolder, Up, until_started};
 use crate::cli::check_phones::CheckPhones;
 use crate::cli::opening::admin_link;
 use crate::cli::password;

@@ -1,29 +1,30 @@
 //! The six processes of `lyncpin up`, and their configuration.
 
-use std::fmt;
-use std::fs;
 use std::io::{self, Write};
 use std::net::{SocketAddr, TcpListener};
 use std::path::Path;
 use std::time::{Duration, Instant};
+use std::{fmt, fs};
 
 use lyncpin_lab::accounts::{account, users_csv};
+use lyncpin_lab::lines::ControlClient;
+use lyncpin_lab::load_generator::{Answer, LoadGeneratorStatus, LoadMix, LoadResults, Request, RollCall};
 use lyncpin_lab::pair::{Addresses, Pair, Settings, WITNESS, configure, csta_links};
 use lyncpin_lab::pbx::CallSeen;
 use lyncpin_lab::pbx_control::PbxControl;
 use lyncpin_lab::pool::{PoolLab, PoolOptions};
-use lyncpin_lab::ports::free_address;
+use lyncpin_lab::process::free_address;
+use lyncpin_node::runtime::spawn_task;
 use lyncpin_presence::machine::LyncPresence;
 use lyncpin_presence::machine::rules::CALL_TOKEN;
-use lyncpin_proto::text::plural::counted;
+use lyncpin_proto::text::counted;
+use serde::de::DeserializeOwned;
+use tokio::task::JoinHandle;
 
-use super::Up;
 use super::demo::Demo;
-use super::run_folder::RunFolder;
 use super::screen::Screen;
-use super::start::until_started;
 use super::trunk::Trunk;
-use super::users::Users;
+use super::{RunFolder, Up, until_started};
 
 /// Extension of the first demo user. All extensions of 100,000 users have the same number of digits.
 const FIRST: usize = 100_001;
@@ -360,4 +361,49 @@ pub fn configure_with(
         ..Settings::default()
     };
     configure(folder, addresses, &settings)
+}
+
+/// Client for the control port of the process that simulates the users.
+pub struct Users(ControlClient);
+
+impl Users {
+    pub fn at(address: SocketAddr) -> Self {
+        Self(ControlClient::at(address))
+    }
+
+    pub fn address(&self) -> SocketAddr {
+        self.0.address()
+    }
+
+    pub async fn status(&self) -> io::Result<LoadGeneratorStatus> {
+        self.request(Request::Status).await
+    }
+
+    /// Starts the work. Returns how many users ask and how many work.
+    pub async fn work(&self, mix: LoadMix) -> io::Result<LoadMix> {
+        self.request(Request::Work(mix)).await
+    }
+
+    /// Returns the blind time of each call. It has a connection of its own, so other requests need not wait.
+    pub fn ring_idle(&self, delay: Duration) -> JoinHandle<io::Result<Vec<u64>>> {
+        let users = Self::at(self.address());
+        spawn_task(async move { users.request(Request::RingIdle { after_ms: delay.as_millis() as u64 }).await })
+    }
+
+    pub async fn rest(&self) -> io::Result<LoadResults> {
+        self.request(Request::Rest).await
+    }
+
+    pub async fn roll_call(&self) -> io::Result<RollCall> {
+        self.request(Request::RollCall).await
+    }
+
+    /// Returns a text for each user who still sees other calls than the PBX has after `timeout`.
+    pub async fn wrong_views(&self, timeout: Duration) -> io::Result<Vec<String>> {
+        self.request(Request::WrongViews { within_ms: timeout.as_millis() as u64 }).await
+    }
+
+    async fn request<T: DeserializeOwned>(&self, request: Request) -> io::Result<T> {
+        self.0.request::<Answer<T>>(&request).await?.map_err(io::Error::other)
+    }
 }

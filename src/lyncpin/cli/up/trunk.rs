@@ -7,10 +7,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use lyncpin_lab::ports::free_address;
+use lyncpin_lab::process::free_address;
 use lyncpin_lab::random::Rng;
 use lyncpin_lab::trunk::{Answering, Phase, Sides};
-use lyncpin_proto::text::plural::counted;
+use lyncpin_proto::text::counted;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
 

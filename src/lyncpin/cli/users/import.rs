@@ -7,12 +7,12 @@ use std::path::PathBuf;
 
 use clap::Args;
 use lyncpin_proto::config::{Encoding, NotText};
-use lyncpin_proto::text::plural::counted;
+use lyncpin_proto::text::counted;
 use lyncpin_users::files::workbook;
 use lyncpin_users::identity::{Answers, QuestionsView};
 use lyncpin_users::view::{ImportChangeView, ImportView};
 
-use super::questions::print_groups;
+use super::print_groups;
 use crate::cli::ctl::{Call, Failed, Method, escaped, print_json, read, table};
 
 /// The highest value of `[users] file_bytes_max`.

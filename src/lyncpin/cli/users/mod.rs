@@ -1,7 +1,6 @@
 //! `lyncpin users`: lists, adds, removes and imports users over a node's admin API.
 
 pub(crate) mod import;
-pub(crate) mod questions;
 
 use std::io::{self, Write};
 use std::process::ExitCode;
@@ -9,13 +8,12 @@ use std::process::ExitCode;
 use clap::{ArgGroup, Args, Subcommand};
 use lyncpin_proto::machine::user_list::Source;
 use lyncpin_users::files::workbook;
-use lyncpin_users::identity::Answers;
+use lyncpin_users::identity::{Answers, QuestionView, QuestionsView};
 use lyncpin_users::view::{EnteredUser, ListedUserView, users_csv};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use self::import::ImportOptions;
-use self::questions::AnswerOptions;
 use super::ctl::{Call, Failed, Method, NodeOptions, escaped, exit_status, print_json, printable, read, table};
 
 /// The arguments of `lyncpin users`.
@@ -156,7 +154,7 @@ impl UsersCommand {
             }
             Action::Import { import, answers } => import.run(&call()?, "user", &answers.into(), self.json, out),
             Action::Questions if self.json => print_json(out, &call()?.get(QUESTIONS)?),
-            Action::Questions => Ok(questions::list_questions(out, &read(call()?.get(QUESTIONS)?)?)?),
+            Action::Questions => Ok(list_questions(out, &read(call()?.get(QUESTIONS)?)?)?),
             Action::Answer(answers) => self.post(QUESTIONS, &Answers::from(answers), out),
             Action::Undo { id } => self.post(QUESTIONS, &Answers { undo: id.clone(), ..Answers::default() }, out),
             Action::AcceptLoss => self.done(&call()?.send(Method::Post, "/api/v1/reload?accept_loss=true", &[])?, out),
@@ -249,6 +247,88 @@ fn list(out: &mut impl Write, found: &Found) -> Result<(), Failed> {
         if let (Some(problem), Some(hint)) = (&user.problem, &user.remedy) {
             writeln!(out, "\n{}: {problem}\n  -> {hint}", user.user.escape_debug())?;
         }
+    }
+    Ok(())
+}
+
+// Prints the questions about who a person is, and reads their answers from a command line.
+
+/// Earlier answers that are listed as text.
+const ANSWERED_MAX: usize = 10;
+
+/// The answers on a command line.
+#[derive(Debug, Default, Args)]
+pub(crate) struct AnswerOptions {
+    /// These questions or groups, such as mail_domain, are the same people, who keep their accounts and calls. `all`
+    /// skips ambiguous questions, and rows that share only the phone.
+    #[arg(long, value_name = "ID,...")]
+    same: Vec<String>,
+    /// These people have left. Their entries, accounts, tokens and recent calls end.
+    #[arg(long, value_name = "ID,...")]
+    successor: Vec<String>,
+    /// These people stay, and the new rows are other people, who may share their phones.
+    #[arg(long, value_name = "ID,...")]
+    colleague: Vec<String>,
+}
+
+impl From<&AnswerOptions> for Answers {
+    fn from(AnswerOptions { same, successor, colleague }: &AnswerOptions) -> Self {
+        Self { same: same.join(","), successor: successor.join(","), colleague: colleague.join(","), ..Self::default() }
+    }
+}
+
+fn list_questions(out: &mut impl Write, view: &QuestionsView) -> io::Result<()> {
+    if view.questions.is_empty() {
+        writeln!(out, "No question is open.")?;
+    } else {
+        writeln!(out, "Same person, or successor?")?;
+        print_groups(out, view, usize::MAX)?;
+        if let Some(reason) = &view.held_back {
+            writeln!(out, "\nUntil you answer, {reason}.")?;
+        }
+        writeln!(out, "\nName people or groups: lyncpin users answer --same ID,... --successor ID,...")?;
+    }
+    if view.answered.is_empty() {
+        return Ok(());
+    }
+    writeln!(out, "\nTo undo one of the latest answers, run: lyncpin users undo ID\n")?;
+    let rows = view.answered.iter().take(ANSWERED_MAX).map(|one| vec![one.id.clone(), one.message.clone()]);
+    table(out, &["ID", "ANSWER"], &Vec::from_iter(rows))
+}
+
+/// Prints each group with its first `shown_max` questions.
+fn print_groups(out: &mut impl Write, view: &QuestionsView, shown_max: usize) -> io::Result<()> {
+    for group in &view.groups {
+        writeln!(out, "\n{} (kind {}, group {})", group.title, group.kind, group.id)?;
+        let members = view.questions.iter().filter(|question| question.group == group.id);
+        print_questions(out, members.take(shown_max), group.count)?;
+        if group.kind == "phone" {
+            writeln!(out, "  -> probably --successor; --same needs an id here")?;
+        }
+    }
+    Ok(())
+}
+
+/// `count` includes the questions that are not shown.
+fn print_questions<'q>(
+    out: &mut impl Write,
+    shown: impl Iterator<Item = &'q QuestionView>,
+    count: usize,
+) -> io::Result<()> {
+    let mut rows = Vec::new();
+    let mut add_row = |cells: [&str; 3]| rows.push(Vec::from(cells.map(str::to_owned)));
+    let mut more = count;
+    for question in shown {
+        more = more.saturating_sub(1);
+        add_row([&question.id, "before", &question.before]);
+        for candidate in &question.candidates {
+            let id = if candidate.id == question.id { "" } else { &candidate.id };
+            add_row([id, "now", &candidate.now]);
+        }
+    }
+    table(out, &["ID", "WHEN", "PERSON"], &rows)?;
+    if more > 0 {
+        writeln!(out, "  and {more} more")?;
     }
     Ok(())
 }

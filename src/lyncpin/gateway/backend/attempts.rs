@@ -1,10 +1,10 @@
 //! Problems that real users meet: all their recent calls, events or sign-ins have failed.
 
 use lyncpin_node::actor::node::Node;
-use lyncpin_node::actor::node::recent_attempts::Attempt;
+use lyncpin_node::actor::node::refusals::Attempt;
 use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::machine::attempts::AllFailed;
-use lyncpin_proto::text::plural::counted;
+use lyncpin_proto::text::counted;
 
 pub(super) fn undelivered_events(node: &Node) -> Option<Alert> {
     let ((host, port), sessions) =

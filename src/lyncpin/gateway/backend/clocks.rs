@@ -7,7 +7,7 @@ use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_node::store::cluster_node::certificates::{Dates, TlsFailure};
 use lyncpin_node::store::pair_clock::Differences;
 use lyncpin_proto::alert::{Alert, AlertKind};
-use lyncpin_proto::text::plural::counted;
+use lyncpin_proto::text::counted;
 
 pub(super) fn alerts(pair: &ClusterNode) -> Vec<Alert> {
     let mut alerts = clock_alerts(pair.clock_differences());

@@ -19,8 +19,8 @@ use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::tasks::has_panicked;
 use lyncpin_node::runtime::spawn_task;
 use lyncpin_node::store::cluster_node::ClusterNode;
-use lyncpin_proto::text::plural::counted;
-use lyncpin_site::turn::{StopLock, applying_settings, contacts};
+use lyncpin_proto::text::counted;
+use lyncpin_site::turn::{self, StopLock, applying_settings};
 use parking_lot::Mutex;
 use tracing::warn;
 
@@ -331,7 +331,7 @@ impl NodeBackend {
         loop {
             let mut cluster = cluster_view(pair, self.node()).await;
             if cluster.spare_failures > 0 {
-                cluster.alerts.extend(contacts::find_cut(pair).await);
+                cluster.alerts.extend(turn::find_cut(pair).await);
             }
             let judged = stop::judge(&cluster, &self.name);
             if judged == Stop::Harmless || started_at.elapsed() >= TRANSIENT_MAX {

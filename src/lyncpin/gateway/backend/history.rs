@@ -15,9 +15,7 @@ use lyncpin_proto::alert::{Alert, AlertKind};
 
 use super::NodeBackend;
 use super::refusals::hint_of;
-use crate::gateway::routes::history_view::{
-    HistoryEntryView, HistoryFiguresView, HistoryView, MissingNodeView, NodePointsView,
-};
+use super::routes::history::{HistoryEntryView, HistoryFiguresView, HistoryView, MissingNodeView, NodePointsView};
 
 /// Both nodes notice the loss of a third one within this time.
 const DUPLICATE_WINDOW_MS: u64 = 30_000;

@@ -10,7 +10,7 @@ use lyncpin_node::actor::node::link_status::{LinkCheck, LinkStatus, QueryStatus}
 use lyncpin_node::actor::node::links::LinkEntry;
 use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::machine::directory::UserIndex;
-use lyncpin_proto::text::plural::listed;
+use lyncpin_proto::text::listed;
 use tokio::time::{sleep, timeout};
 
 use super::NodeBackend;

@@ -11,7 +11,6 @@ mod peer_requests;
 mod refusals;
 mod reload;
 pub mod routes;
-mod session_summary;
 mod session_views;
 pub(super) mod starting;
 pub(super) mod store_alerts;
@@ -27,8 +26,8 @@ use std::time::{Duration, Instant};
 
 use actix_rt::ArbiterHandle;
 use futures_util::future::{BoxFuture, join_all};
-use lyncpin_admin::feature::certificates::Certificates;
 use lyncpin_admin::feature::status::{LOCAL_WAIT, PublishedStatus, Report};
+use lyncpin_admin::feature::tls::Certificates;
 use lyncpin_admin::{
     AlertSource, ApiError, Backend, ClusterView, Done, Figures, LinkView, NodeCommand, NodeView, NotReady, Refusal,
     RefusalView, ServiceView, SessionView,

@@ -3,18 +3,17 @@
 use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
-use lyncpin_admin::Failure;
 use lyncpin_admin::feature::peers::{AdminRequest, request_one};
-use lyncpin_admin::{ApiError, Author, Backend, Done, NodeCommand, Refusal};
+use lyncpin_admin::{ApiError, Author, Backend, Done, Failure, NodeCommand, Refusal};
 use lyncpin_node::actor::peers::{EncodedReply, FeatureService, encode_reply};
 use lyncpin_node::history::{Entry, Kind};
 use lyncpin_node::logging::AUDIT;
 use lyncpin_node::runtime::{spawn_blocking, spawn_task};
+use lyncpin_node::store::Peers;
 use lyncpin_node::store::cluster_node::ClusterNode;
-use lyncpin_node::store::peers::Peers;
 use lyncpin_site::pair_address::rehearsal::FailoverTest;
 use lyncpin_site::phone_page;
-use lyncpin_site::turn::{StopLock, contacts};
+use lyncpin_site::turn::{self, StopLock};
 use serde_json::value::RawValue;
 use tracing::info;
 
@@ -26,7 +25,7 @@ impl FeatureService for NodeBackend {
     }
 
     fn answer_phone_page(self: Arc<Self>, request: Box<RawValue>) -> BoxFuture<'static, EncodedReply> {
-        Box::pin(phone_page::peer::answer(self.features.phone_page.phones.clone(), request))
+        Box::pin(phone_page::home::answer(self.features.phone_page.phones.clone(), request))
     }
 }
 
@@ -48,7 +47,7 @@ async fn answer(backend: Arc<NodeBackend>, from: String, request: Box<RawValue>)
         AdminRequest::Services => encode_reply(&backend.features.phone_check.own_services()),
         AdminRequest::SilentMachines => {
             let pair = backend.pair()?;
-            encode_reply(&contacts::silent_machines(pair).await)
+            encode_reply(&turn::silent_machines(pair).await)
         }
         AdminRequest::RestartLock(request) => {
             let stop_lock = (&*backend as &dyn Backend).feature::<StopLock>()?;

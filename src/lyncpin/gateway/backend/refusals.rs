@@ -16,7 +16,7 @@ use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::phone_book::PhoneBook;
 use lyncpin_proto::machine::refusal::Refusal;
 use lyncpin_proto::machine::user_list::Source;
-use lyncpin_site::accounts::page_refusal::PageRefusal;
+use lyncpin_site::accounts::phone_problem::PageRefusal;
 use lyncpin_site::people::PersonRegistry;
 use lyncpin_site::phone_page::PhonePage;
 use lyncpin_users::active_directory::LeftOutAccounts;

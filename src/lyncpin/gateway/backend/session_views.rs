@@ -1,9 +1,11 @@
 //! Sessions as administrators see them: searched, sorted, and with names out of the phone book.
 
+use std::collections::BTreeMap;
+
 use lyncpin_admin::{CallView, RefusedPhoneView, RefusedPhonesView, ServerPhonesView, SessionView};
-use lyncpin_node::actor::node::refused_phones::RefusedPhone;
+use lyncpin_node::actor::node::refusals::RefusedPhone;
 use lyncpin_node::actor::record;
-use lyncpin_node::store::Loaded;
+use lyncpin_node::store::{Loaded, Records};
 use lyncpin_node::trace::{masked, masked_head};
 use lyncpin_proto::id::SessionId;
 use lyncpin_proto::machine::call::Call;
@@ -12,9 +14,10 @@ use lyncpin_proto::machine::phone_book::{PhoneBook, sort_key};
 use lyncpin_proto::machine::session::Session;
 use lyncpin_proto::machine::sort_order::SortOrder;
 use lyncpin_users::files::is_generated;
+use serde::Deserialize;
+use serde::de::IgnoredAny;
 
 use super::NodeBackend;
-use super::session_summary::{SessionSummary, session_summaries};
 use crate::gateway::routes::status::SessionColumn;
 
 /// Refused phones that the status names. The others are counted.
@@ -132,4 +135,32 @@ fn call_view(session: &Session, id: &str, call: &Call, book: &PhoneBook) -> Call
         names,
         since_ms: session.calls_began.get(id).map(|at| at.0),
     }
+}
+
+/// Read for all sessions; the full record is decoded only for those that match.
+#[derive(Debug, Deserialize)]
+pub(super) struct SessionSummary {
+    pub appearance: AppearanceSummary,
+    pub line: String,
+    pub link: String,
+    pub calls: BTreeMap<String, IgnoredAny>,
+}
+
+#[derive(Debug, Deserialize)]
+pub(super) struct AppearanceSummary {
+    pub sip: String,
+    pub device: String,
+}
+
+impl SessionSummary {
+    /// Whether user, device or line contains `like`, which is in lower case.
+    pub fn is_like(&self, like: &str) -> bool {
+        let texts = [&self.appearance.sip, &self.appearance.device, &self.line];
+        texts.iter().any(|text| text.to_ascii_lowercase().contains(like))
+    }
+}
+
+/// All sessions of all nodes, except unreadable records.
+pub(super) fn session_summaries(records: &Records) -> impl Iterator<Item = Loaded<SessionSummary>> {
+    records.load_partial::<Session, SessionSummary>(record::PREFIX).filter_map(Result::ok)
 }

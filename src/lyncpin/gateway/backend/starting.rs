@@ -5,12 +5,11 @@ use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 use futures_util::future::{BoxFuture, join_all};
-use lyncpin_admin::auth::read_tokens::ReadTokens;
+use lyncpin_admin::auth::token::ReadTokens;
 use lyncpin_admin::{
-    AlertSource, ApiError, Backend, ClusterView, Done, Figures, LinkView, NodeCommand, NodeView, RefusalView,
-    ServiceView, SessionView,
+    AlertSource, ApiError, Backend, ClusterView, Done, Failure, Figures, LinkView, MissingVoters, NodeCommand,
+    NodeView, NotReady, RefusalView, ServiceView, SessionView,
 };
-use lyncpin_admin::{Failure, MissingVoters, NotReady};
 use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_proto::config::{Cluster, Config};
 use tokio::net::TcpStream;

@@ -4,11 +4,11 @@ use std::io::ErrorKind;
 use std::path::Path;
 use std::time::Duration;
 
-use lyncpin_cluster::timers::Timers;
+use lyncpin_cluster::raft::Timers;
 use lyncpin_node::disk_space::require_space;
 use lyncpin_node::store::cluster_node::health::StoreFault;
 use lyncpin_proto::alert::{Alert, AlertKind, Labels};
-use lyncpin_proto::text::plural::listed;
+use lyncpin_proto::text::listed;
 
 /// One alert for each machine's own problem, and one for each kind of lost packets.
 pub(super) fn store_alerts(faults: &[StoreFault], witness: Option<&str>) -> Vec<Alert> {

@@ -10,7 +10,7 @@ use lyncpin_proto::id::SessionId;
 use lyncpin_proto::machine::directory::{UserIndex, address_of_record};
 
 use super::NodeBackend;
-use super::session_summary::{SessionSummary, session_summaries};
+use super::session_views::{SessionSummary, session_summaries};
 use crate::gateway::routes::trace::TraceRequest;
 
 /// Traces the messages of one user until the result is dropped. Reads every record, so call it as a scan.

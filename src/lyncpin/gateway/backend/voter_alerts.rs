@@ -2,9 +2,9 @@
 
 use lyncpin_admin::NotReady;
 use lyncpin_cluster::wire::OUTDATED_REMEDY;
+use lyncpin_node::store::Peers;
 use lyncpin_node::store::cluster_node::ClusterNode;
-use lyncpin_node::store::cluster_node::reverts::PeerFault;
-use lyncpin_node::store::peers::Peers;
+use lyncpin_node::store::cluster_node::health::PeerFault;
 use lyncpin_proto::alert::{Alert, AlertKind};
 
 const GUIDE: &str = "docs/operate/recovery.md#a-reverted-machine";

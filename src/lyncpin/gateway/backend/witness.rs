@@ -5,20 +5,19 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use futures_util::future::BoxFuture;
-use lyncpin_admin::auth::read_tokens::ReadTokens;
+use lyncpin_admin::auth::token::ReadTokens;
 use lyncpin_admin::backend::refusal::Refusal;
-use lyncpin_admin::feature::certificates::Certificates;
 use lyncpin_admin::feature::status::{LOCAL_WAIT, PublishedStatus, Report};
+use lyncpin_admin::feature::tls::Certificates;
 use lyncpin_admin::{
-    AlertSource, ApiError, Backend, ClusterView, Done, Figures, LinkView, NodeCommand, NodeView, RefusalView,
-    SessionView,
+    AlertSource, ApiError, Backend, ClusterView, Done, Failure, Figures, LinkView, NodeCommand, NodeView, NotReady,
+    RefusalView, SessionView,
 };
-use lyncpin_admin::{Failure, NotReady};
 use lyncpin_node::history::History;
 use lyncpin_node::memory_limit::MemoryLimit;
 use lyncpin_node::runtime::spawn_blocking;
+use lyncpin_node::store::Peers;
 use lyncpin_node::store::cluster_node::ClusterNode;
-use lyncpin_node::store::peers::Peers;
 use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::config::Config;
 use lyncpin_site::pair_address::name_test::NameTest;

@@ -10,7 +10,7 @@ use bytes::Bytes;
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
 use lyncpin_admin::feature::rules::session_config;
-use lyncpin_node::actor::flow::connection;
+use lyncpin_node::actor::flow;
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::node::gates::QueuedCommands;
 use lyncpin_node::actor::node::links::Links;
@@ -18,8 +18,7 @@ use lyncpin_node::actor::peer_request::{PeerReply, PeerRequest};
 use lyncpin_node::actor::peers::PeerReceiver;
 use lyncpin_node::actor::router::{self, relay};
 use lyncpin_node::clock::Clock;
-use lyncpin_node::store::peers::{PeerHandler, Peers};
-use lyncpin_node::store::{Incarnation, MemoryStore, Records};
+use lyncpin_node::store::{Incarnation, MemoryStore, PeerHandler, Peers, Records};
 use lyncpin_node::transport::Stream;
 use lyncpin_proto::config::Config;
 use lyncpin_proto::machine::effect::NextHop;
@@ -90,7 +89,7 @@ impl Pair {
     async fn connection(&self) -> (Stream, FlowId) {
         let (near, far) = Stream::memory(4_096);
         let next = FlowId(self.node.flows.open(None, FRONT_END.into(), false).id.0 + 1);
-        tokio::spawn(connection::accept(self.node.clone(), near, FRONT_END.into(), false));
+        tokio::spawn(flow::accept(self.node.clone(), near, FRONT_END.into(), false));
         sleep(Duration::from_millis(1)).await;
         (far, next)
     }

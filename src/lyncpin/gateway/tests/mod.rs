@@ -9,7 +9,7 @@ mod planted;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_lab::ports::free_address;
+use lyncpin_lab::process::free_address;
 use lyncpin_node::actor::worker_threads::block_on;
 use lyncpin_proto::config::{Lines, check};
 use lyncpin_users::files::UsersFileWatch;

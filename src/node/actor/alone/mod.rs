@@ -27,8 +27,7 @@ use crate::actor::record;
 use crate::clock::Clock;
 use crate::runtime::polls;
 use crate::store::detached_store::DetachedStore;
-use crate::store::voter::LocalVoter;
-use crate::store::{CommitRefused, FencedStore, PROPOSAL_MS, Record, Records};
+use crate::store::{CommitRefused, FencedStore, LocalVoter, PROPOSAL_MS, Record, Records};
 
 /// Interval between two checks of the quorum.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);

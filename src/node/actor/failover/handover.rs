@@ -11,7 +11,7 @@ use tokio::time::sleep;
 use tracing::warn;
 
 use super::switchover::Switchover;
-use super::{reports, separate_server};
+use super::{lost_link, reports};
 use crate::actor::node::Node;
 use crate::actor::node::link_status::LinkCheck;
 use crate::actor::tasks;
@@ -120,7 +120,7 @@ pub async fn needed_for(node: &Node) -> Option<String> {
         if let Some(system) = report.yielded_to(&local_report).next() {
             return Some(format!("{other} has no CTI link to the phone system \"{}\"", name(system)));
         }
-        if let Some(link) = separate_server::missed_by(node, other).await {
+        if let Some(link) = lost_link::missed_by(node, other).await {
             return Some(format!("{other} has lost the link {link}, whose calls no other link shows"));
         }
     }

@@ -1,6 +1,6 @@
 //! Stops sessions, or the calls of the trunk, and offers their records to another node in groups.
 //!
-//! Each session stops between two of its inputs. Its messages are queued until the [`successor`](super::successor) has
+//! Each session stops between two of its inputs. Its messages are queued until the [`successor`](super::switchover) has
 //! taken it, so clients and PBX notice only a pause.
 
 use std::collections::BTreeMap;
@@ -17,7 +17,7 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
 use tracing::warn;
 
-use crate::actor::failover::kept_flows::KeptFlow;
+use super::switchover::KeptFlow;
 use crate::actor::failover::switchover::HandedOver;
 use crate::actor::failover::takeover;
 use crate::actor::messages::StopOutcome;

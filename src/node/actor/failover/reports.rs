@@ -5,7 +5,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use lyncpin_proto::machine::handover::Report;
 
-use super::successor::has_room;
+use super::switchover::has_room;
 use crate::actor::node::Node;
 use crate::actor::node::link_status::LinkCheck;
 use crate::actor::peer_request::{PeerRequest, call};

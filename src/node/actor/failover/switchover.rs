@@ -16,11 +16,15 @@
 //! If a session moves before its phone is followed, its reported pause lasts until then.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::future::join_all;
 use futures_util::stream;
 use lyncpin_proto::id::SessionId;
+use lyncpin_proto::machine::input::FlowId;
+use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep};
 use tracing::{info, warn};
@@ -30,7 +34,10 @@ use super::handover;
 use super::offers::{Offers, Paused};
 use crate::actor::node::Node;
 use crate::actor::node::call_service::Family;
-use crate::actor::node::last_takeover::Takeover;
+use crate::actor::node::takeovers::Takeover;
+use crate::actor::peer_request::{Offer, PeerReply};
+use crate::actor::peers::remote_flow;
+use crate::actor::{record, router};
 
 /// A move has stalled if the successor has followed no further phone for this long.
 pub(super) const STALLED_AFTER: Duration = Duration::from_secs(15);
@@ -402,6 +409,85 @@ impl Switchover {
 
     fn is_stalled(&self) -> bool {
         self.progress_at.elapsed() >= STALLED_AFTER
+    }
+}
+
+// A session that moves keeps its client's connection. The successor may be unable to open one to the front end.
+
+/// A list of these follows `TakeAll`, in the place of a SIP message.
+#[derive(Serialize, Deserialize)]
+pub(in crate::actor) struct KeptFlow {
+    pub session: SessionId,
+    place: Place,
+}
+
+#[derive(Serialize, Deserialize)]
+enum Place {
+    Sender { flow: u64, peer: SocketAddr, secure: bool },
+    Successor { flow: u64 },
+}
+
+impl KeptFlow {
+    /// `None`: the flow has closed.
+    pub(super) fn of(node: &Node, session: &SessionId, flow: FlowId, successor: &str) -> Option<Self> {
+        let (peer, secure) = node.flows.peer_of(flow)?;
+        let far = node.far_flows.lock().iter().find(|(_, handle)| handle.id == flow).map(|(far, _)| far.clone());
+        let place = match far {
+            Some((at, flow)) => (at == successor).then_some(Place::Successor { flow })?,
+            None => {
+                node.far_flows.relayed().insert(flow);
+                Place::Sender { flow: flow.0, peer, secure }
+            }
+        };
+        Some(Self { session: session.clone(), place })
+    }
+
+    /// At the successor, before the session starts. If it does not start, `Routes::forget_flow` must follow.
+    pub fn adopt(&self, node: &Arc<Node>, sender: &str) {
+        let handle = match self.place {
+            Place::Sender { flow, peer, secure } => remote_flow(node, sender.to_owned(), flow, peer, secure),
+            Place::Successor { flow } => node.flows.handle(FlowId(flow)),
+        };
+        if let Some(handle) = handle {
+            node.routes.write().router.keep_flow(&self.session, handle.id);
+        }
+    }
+}
+
+pub(super) fn has_room(node: &Node) -> bool {
+    !node.is_draining() && node.may_act() && !node.is_full()
+}
+
+/// Takes sessions or calls that have stopped at the other node, with one entry of the log, and starts them.
+pub async fn take_as_successor(node: &Arc<Node>, offers: &[Offer]) -> PeerReply {
+    let family = offers.first().map_or(Family::Sessions, |offer| Family::of(&offer.session));
+    let has_room = match family {
+        Family::Sessions => has_room(node),
+        Family::Calls => !node.is_draining() && node.may_act(),
+    };
+    if !has_room {
+        return PeerReply::NotNow;
+    }
+    let records = offers.iter().map(|offer| (record::key(&offer.session), offer.version));
+    match node.records.take_all(records).await {
+        Ok(_) => {
+            node.counters.add(family.switchover_counters(), "taken", offers.len() as u64);
+            for offer in offers {
+                router::start(node, &offer.session);
+            }
+            PeerReply::Taken
+        }
+        // One record that has changed must not keep the others back.
+        Err(refused) if refused.is_definite() && offers.len() > 1 => {
+            let each = join_all(offers.chunks(1).map(|one| Box::pin(take_as_successor(node, one)))).await;
+            each.into_iter().find(|taking| *taking != PeerReply::Taken).unwrap_or(PeerReply::Taken)
+        }
+        Err(refused) => {
+            info!(sessions = offers.len(), reason = %refused, "sessions of a switchover were not accepted");
+            // If the outcome is unknown, they may belong to this node nevertheless.
+            super::takeover::take_over_soon(node);
+            PeerReply::NotMine
+        }
     }
 }
 

@@ -21,13 +21,11 @@ use super::switchover::STALLED_AFTER;
 use crate::actor::messages::{Lease, Phone, Purpose, SessionNotice};
 use crate::actor::node::Node;
 use crate::actor::node::call_service::{CallReader, CallStage};
-use crate::actor::node::last_takeover::Takeover;
-use crate::actor::node::takeovers::Lost;
+use crate::actor::node::takeovers::{Lost, Takeover};
 use crate::actor::{record, router};
 use crate::countdown::StallTimer;
 use crate::runtime::{self, polls};
-use crate::store::peers::Peers;
-use crate::store::{Incarnation, Notice, Records, Watch, Watched};
+use crate::store::{Incarnation, Notice, Peers, Records, Watch, Watched};
 
 /// Sessions that start together. The next ones follow when these are served. So a session that starts at once,
 /// because its user has sent a request, never waits behind more than these.

@@ -14,7 +14,6 @@ use lyncpin_proto::machine::effect::NextHop;
 use lyncpin_proto::machine::input::FlowId;
 use tracing::{debug, warn};
 
-use crate::actor::flow::connection;
 use crate::actor::node::Node;
 use crate::actor::node::hops::{DeliveryStatus, Wanted};
 use crate::actor::router::relay;
@@ -79,7 +78,7 @@ async fn open(node: Arc<Node>, hop: NextHop, has_next: bool) {
                 inbox.do_send(DeliveryStatus::Sent { cseq, message, flow: handle.id });
             }
             register_flow(&node, hop, handle.id);
-            connection::run_connection(node, stream, handle).await;
+            super::run_connection(node, stream, handle).await;
         }
         Err(error) => {
             node.counters.count("connect", "failed");
@@ -113,7 +112,7 @@ pub async fn open_ahead(node: &Arc<Node>, hop: NextHop) -> std::io::Result<()> {
     let stream = (node.connect)(hop.clone()).await?;
     let handle = node.flows.open(None, SocketAddr::new(IpAddr::V4(Ipv4Addr::UNSPECIFIED), hop.port), hop.secure);
     register_flow(node, hop, handle.id);
-    connection::run_connection(node.clone(), stream, handle).await;
+    super::run_connection(node.clone(), stream, handle).await;
     Ok(())
 }
 

@@ -6,13 +6,9 @@
 //! Sessions bind to it with [`Bind`](crate::actor::messages::Bind). After a restart it has no sessions: its
 //! owner must make them bind again.
 
-mod connection;
-pub mod connector;
-mod contact;
+pub mod connection;
 mod faults;
-pub mod features;
 mod handlers;
-mod inbox;
 mod legs;
 mod long_calls;
 mod outputs;
@@ -24,12 +20,10 @@ mod registration;
 mod services;
 mod sessions;
 mod setting_copies;
-mod timers;
-mod trace;
-mod whole_calls;
-
 #[cfg(test)]
 mod tests;
+mod timers;
+mod whole_calls;
 
 use std::collections::{BTreeMap, BTreeSet, HashSet, VecDeque};
 use std::io::ErrorKind;

@@ -1,6 +1,9 @@
 //! Services at the phone system: who has asked for each, and what its answer changes.
 
+use std::sync::Arc;
+
 use actix::prelude::*;
+use actix::{Actor, AsyncContext, Context, Handler};
 use lyncpin_cti::{LinkFailed, RequestId, dmcc};
 use lyncpin_proto::config::PhoneSystem;
 use lyncpin_proto::csta::{Outcome, Service};
@@ -9,8 +12,9 @@ use lyncpin_proto::machine::link::{Input, InvokeId, LinkState, ServiceKind};
 
 use super::pace::Sent;
 use super::phones::{Priority, Receipt, Request};
-use super::{FLUSH_MS, LinkActor, trace};
-use crate::actor::messages::FromLink;
+use super::{FLUSH_MS, LinkActor, outputs};
+use crate::actor::messages::{Bind, FromLink, Invoke, Recovered};
+use crate::actor::node::links::{LinkEntry, LinkMail};
 
 /// Timed-out MonitorStarts whose answers are still read. Each keeps one of a CSTA connection's 9,998 invoke ids.
 const LATE_MONITORS_MAX: usize = 1_024;
@@ -117,7 +121,7 @@ impl LinkActor {
             Ok(outputs) => {
                 if let Some(Pending { session: Some(session), .. }) = self.pending.get(&invoke_id) {
                     (self.on_sent)(invoke_id, session);
-                    trace::trace_sent(&self.tap, &self.config.name, session, service);
+                    outputs::trace_sent(&self.tap, &self.config.name, session, service);
                 }
                 self.handle_outputs(outputs)
             }
@@ -167,7 +171,7 @@ impl LinkActor {
             self.phones.complete(receipt, &result, now);
         }
         if let Some(session) = &pending.session {
-            trace::trace_received(&self.tap, &self.config.name, session, &result);
+            outputs::trace_received(&self.tap, &self.config.name, session, &result);
             self.judge(session, pending.subject, &result, now);
         }
 
@@ -190,6 +194,65 @@ impl LinkActor {
                 }
             }
             _ => {}
+        }
+    }
+}
+
+// Requests the features of its PBX whenever a link comes up. Sessions use them to answer GetCSTAFeatures.
+
+/// If the PBX does not answer within this time, the standard set is used.
+const ANSWER_TIMEOUT_MS: u64 = 2_000;
+const ID_PREFIX: &str = "features@";
+
+/// Whether this id names a [`FeatureProbe`] instead of a session.
+pub(super) fn is_probe(id: &SessionId) -> bool {
+    id.as_str().starts_with(ID_PREFIX)
+}
+
+/// Binds to its link as a session does, under a name that no session has.
+pub struct FeatureProbe {
+    entry: Arc<LinkEntry>,
+    link_handle: Arc<LinkMail>,
+}
+
+impl FeatureProbe {
+    /// Creates the probe for one run of the link's actor. It ends with that run.
+    pub(crate) fn new(entry: Arc<LinkEntry>, link_handle: Arc<LinkMail>) -> Self {
+        Self { entry, link_handle }
+    }
+
+    fn id(&self) -> SessionId {
+        SessionId::new(format!("{ID_PREFIX}{}", self.entry.name))
+    }
+}
+
+impl Actor for FeatureProbe {
+    type Context = Context<Self>;
+
+    fn started(&mut self, ctx: &mut Self::Context) {
+        // Ignores the mailbox's bound: sent once per run of the link.
+        self.link_handle.bind.do_send(Bind { session: self.id(), inbox: ctx.address().recipient(), has_calls: false });
+    }
+}
+
+impl Handler<FromLink> for FeatureProbe {
+    type Result = ();
+
+    fn handle(&mut self, message: FromLink, _: &mut Self::Context) {
+        match message {
+            FromLink::Up { .. } => {
+                let service = Service::GetCstaFeatures { line: None };
+                let invoke =
+                    Invoke { session: self.id(), request_id: RequestId(1), service, deadline_ms: ANSWER_TIMEOUT_MS };
+                // If the link's mailbox is full, the request is repeated when the link comes up again.
+                let _ = self.link_handle.invoke.try_send(invoke);
+                let _ = self.link_handle.recovered.try_send(Recovered { session: self.id() });
+            }
+            FromLink::Completed { result: Ok(Outcome::GetCstaFeatures { features }), .. } => {
+                self.entry.set_features(Some(Arc::new(features)));
+            }
+            // Refused or unanswered: the former features, or the standard set, stay in use.
+            FromLink::Completed { .. } | FromLink::Down | FromLink::Event(_) | FromLink::Missed => {}
         }
     }
 }

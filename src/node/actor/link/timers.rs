@@ -7,7 +7,7 @@ use actix::prelude::*;
 use lyncpin_proto::id::{SessionId, Timestamp};
 use lyncpin_proto::machine::link::{Input, Jitter};
 
-use super::inbox::Delivery;
+use super::sessions::Delivery;
 use super::{FLUSH_MS, LinkActor};
 use crate::actor::messages::FromLink;
 

@@ -6,8 +6,7 @@
 use std::collections::BTreeSet;
 
 use lyncpin_proto::machine::call_back::CallBack;
-use lyncpin_proto::machine::call_journal::result::CallResult;
-use lyncpin_proto::machine::call_journal::{OpenCall, PartyChange, PhoneCall, Source, Whole};
+use lyncpin_proto::machine::call_journal::{CallResult, OpenCall, PartyChange, PhoneCall, Source, Whole};
 use lyncpin_proto::machine::device::is_same_device;
 use lyncpin_proto::machine::dial_plan::Origin;
 use lyncpin_proto::machine::directory::Appearance;

@@ -17,9 +17,8 @@ use parking_lot::Mutex;
 use tokio::sync::{Notify, watch};
 
 use super::desks::RingingCalls;
-use super::link_status::{LinkCheck, QueryStatus};
+use super::link_status::{LinkCheck, QueryStatus, ServiceResults};
 use super::phone_links::PhoneLinks;
-use super::service_results::ServiceResults;
 use crate::actor::messages::{
     Announce, Bind, EndStandby, Follow, HasCalls, Invoke, Lease, PhoneState, Prepare, Prioritise, QueryPhones,
     QuerySessions, Recovered, Release, Synchronise, ToCentre, Unbind,

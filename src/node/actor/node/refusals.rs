@@ -1,17 +1,18 @@
-//! The latest refused sign-ins. They show an administrator why a user cannot sign in.
+//! What has failed for users at this node lately: sign-ins, monitors and calls. They show an administrator why a user
+//! cannot sign in.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::panic::AssertUnwindSafe;
-use std::sync::OnceLock;
+use std::sync::{Arc, OnceLock, Weak};
 
 use futures_util::future::BoxFuture;
-use lyncpin_proto::csta::{Payload, Service, decode};
+use lyncpin_proto::csta::{Failure, Payload, Service, decode};
 use lyncpin_proto::id::Timestamp;
+use lyncpin_proto::machine::attempts::{AllFailed, Attempts, Repeats};
 use lyncpin_proto::machine::directory::Appearance;
+use lyncpin_proto::machine::session::Session;
 use lyncpin_proto::sip::Message;
 use parking_lot::Mutex;
-
-use super::recent_attempts::RecentAttempts;
 
 const RETAINED_MAX: usize = 256;
 /// Limit for a text that a client has sent.
@@ -86,6 +87,107 @@ pub(crate) fn line_of(invite: &Message) -> String {
     match decode(&invite.body).map(|document| document.payload) {
         Ok(Payload::Service(Service::RequestSystemStatus { line: Some(line) })) => line,
         _ => String::new(),
+    }
+}
+
+/// The beginning of the `User-Agent` of the phone page's own sessions.
+pub const PAGE_AGENT: &str = "Lyncpin-phone-page/";
+/// The `User-Agent` of the acceptance test.
+pub const TEST_AGENT: &str = "Lyncpin-acceptance-test";
+
+/// Whether the client is part of a node. Its sign-ins show nothing about those from Lync.
+///
+/// An outside client cannot pass for one, because its connection rewrites such a `User-Agent`.
+pub fn is_own_client(user_agent: &str) -> bool {
+    user_agent.starts_with(PAGE_AGENT) || user_agent == TEST_AGENT
+}
+
+/// Each kind is judged alone, so that one that works does not hide one that fails.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Attempt {
+    Call { link: String },
+    Event { front_end: String },
+    LyncSignIn,
+    PageSignIn,
+}
+
+/// This node's recent failures, for each kind of attempt.
+#[derive(Default)]
+pub struct RecentAttempts(Mutex<BTreeMap<Attempt, Attempts>>);
+
+impl RecentAttempts {
+    pub fn succeeded(&self, kind: &Attempt, person: &str) {
+        if let Some(attempts) = self.0.lock().get_mut(kind) {
+            attempts.succeeded(&person.to_lowercase());
+        }
+    }
+
+    pub fn failed(&self, kind: Attempt, person: &str, cause: &str, repeats: Repeats, now: Timestamp) {
+        self.0.lock().entry(kind).or_default().failed(&person.to_lowercase(), cause, repeats, now);
+    }
+
+    pub(crate) fn has_refused_events(&self) -> bool {
+        self.0.lock().keys().any(|kind| matches!(kind, Attempt::Event { .. }))
+    }
+
+    /// The cause of the failures has ended.
+    pub fn clear(&self, kind: &Attempt) {
+        self.0.lock().remove(kind);
+    }
+
+    pub fn all_failed(&self, now: Timestamp) -> Vec<(Attempt, AllFailed)> {
+        let all = self.0.lock();
+        all.iter().filter_map(|(kind, attempts)| Some((kind.clone(), attempts.all_failed(now)?))).collect()
+    }
+}
+
+/// A user who is signed in and cannot telephone.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct RefusedPhone {
+    pub user: String,
+    pub device: String,
+    pub link: String,
+    /// Without the phone's number: "does not exist at pbx1".
+    pub cause: String,
+}
+
+impl RefusedPhone {
+    pub fn of(session: &Session) -> Option<Self> {
+        let (failure, link) = (session.monitor_refusal.as_ref()?, session.link.clone());
+        // An unplugged phone is normal, and its client shows it.
+        if **failure == Failure::device_out_of_service() {
+            return None;
+        }
+        let cause = match failure.means_no_such_device() {
+            true => format!("does not exist at {link}"),
+            false => format!("is refused by {link} ({})", failure.value().unwrap_or(failure.group())),
+        };
+        Some(Self { user: session.appearance.sip.clone(), device: session.appearance.device.clone(), link, cause })
+    }
+
+    /// "phone 5107 does not exist at pbx1"
+    pub fn problem(&self) -> String {
+        format!("phone {} {}", self.device, self.cause)
+    }
+}
+
+/// An entry lasts as long as its session's actor holds it. So the number of sessions bounds the list.
+#[derive(Debug, Default)]
+pub struct RefusedPhones(Mutex<Vec<Weak<RefusedPhone>>>);
+
+impl RefusedPhones {
+    #[must_use = "dropping it removes the entry"]
+    pub(crate) fn add(&self, phone: RefusedPhone) -> Arc<RefusedPhone> {
+        let (phone, mut all) = (Arc::new(phone), self.0.lock());
+        if all.len() == all.capacity() {
+            all.retain(|entry| entry.strong_count() > 0);
+        }
+        all.push(Arc::downgrade(&phone));
+        phone
+    }
+
+    pub fn all(&self) -> BTreeSet<Arc<RefusedPhone>> {
+        self.0.lock().iter().filter_map(Weak::upgrade).collect()
     }
 }
 

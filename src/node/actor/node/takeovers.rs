@@ -1,8 +1,9 @@
 //! Requests to start the sessions that this node owns and no actor serves.
 
 use std::collections::VecDeque;
+use std::time::Duration;
 
-use lyncpin_proto::id::SessionId;
+use lyncpin_proto::id::{SessionId, Timestamp};
 use lyncpin_proto::machine::outage::Outages;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Notify;
@@ -81,6 +82,35 @@ impl Takeovers {
 
     fn lock(&self) -> MutexGuard<'_, Vec<Lost>> {
         self.lost.lock()
+    }
+}
+
+// The last takeover or switchover, and its effect on users.
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Takeover {
+    /// When it ended.
+    pub at: Timestamp,
+    /// True: an administrator requested it. False: the other node failed.
+    pub is_planned: bool,
+    pub from: Option<String>,
+    pub to: String,
+    pub moved: usize,
+    pub stayed: usize,
+    /// The longest time that a session may have been without service.
+    pub gap: Duration,
+}
+
+#[derive(Default)]
+pub struct LastTakeover(Mutex<Option<Takeover>>);
+
+impl LastTakeover {
+    pub fn was(&self, takeover: Takeover) {
+        *self.0.lock() = Some(takeover);
+    }
+
+    pub fn last(&self) -> Option<Takeover> {
+        self.0.lock().clone()
     }
 }
 

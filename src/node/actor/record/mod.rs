@@ -1,7 +1,5 @@
 //! The record of a session or a call: its key, its claims, and how it is written and removed.
 
-pub mod resolve;
-
 use std::sync::Arc;
 
 use lyncpin_proto::id::{CALL_PREFIX, SessionId};
@@ -12,6 +10,7 @@ use tracing::warn;
 use crate::actor::node::Node;
 use crate::actor::tasks;
 use crate::store::kinds::RecordType;
+pub use crate::store::settle::Expected;
 use crate::store::{Claims, Commit, RecordBody, Records};
 
 /// Prefix of the keys of session records.
@@ -70,6 +69,14 @@ pub(crate) fn forget(node: &Arc<Node>, session: &Session, version: u64) {
             warn!(session = %id, reason = %problem, "record not removed");
         }
     });
+}
+
+// Finds out whether an unacknowledged commit of a session succeeded.
+
+/// Waits until the state of the record is known and this node may act. Returns the record's version if it is as
+/// expected: the effects may then be executed.
+pub async fn is_committed(node: Arc<Node>, id: SessionId, expected: Expected) -> Option<u64> {
+    node.records.resolve::<Session>(&key(&id), &expected, || node.may_act()).await
 }
 
 #[cfg(test)]

@@ -1,9 +1,7 @@
 //! Routes each SIP message to its session, answers it, or signs the user in. [`routing`](lyncpin_proto::machine::routing)
 //! decides. This module executes the effects and reports their results, also for the calls of the trunk.
 
-mod refuse;
 pub mod relay;
-mod resume;
 pub mod sign_in;
 
 use std::collections::VecDeque;
@@ -19,11 +17,10 @@ use lyncpin_proto::machine::out_of_dialog::{Outside, outside};
 use lyncpin_proto::machine::outage;
 use lyncpin_proto::machine::refusal::TryLater;
 use lyncpin_proto::machine::routing::{Effect, Input, NotRouted, Owner, Sequence, View};
-use lyncpin_proto::sip::Message;
+use lyncpin_proto::machine::transaction::OpenRequest;
+use lyncpin_proto::sip::{Message, reason_of};
 use tokio::runtime::Handle;
 
-pub use self::refuse::{answer_481, answer_500, refuse, respond};
-pub use self::resume::resume;
 use crate::actor::messages::SessionNotice;
 use crate::actor::node::Node;
 use crate::actor::node::call_service::Family;
@@ -31,7 +28,8 @@ use crate::actor::node::routes::Routes;
 use crate::actor::node::session_handle::{NotTaken, SessionHandle};
 use crate::actor::record;
 use crate::actor::tasks::{self, has_panicked};
-use crate::store::Incarnation;
+use crate::runtime::spawn_local;
+use crate::store::{CommitError, Incarnation};
 
 /// Interval between two attempts to deliver queued messages.
 const TICK: Duration = Duration::from_millis(20);
@@ -286,5 +284,84 @@ fn out_of_dialog(node: &Arc<Node>, flow: FlowId, request: Box<Message>) {
         }
         Outside::Cancel(open) => sign_in::cancel(node, &flow, request, &open),
         Outside::SignIn(open) => sign_in::arrive(node, &flow, request, open),
+    }
+}
+
+/// If the session may run again, the client's dialog must survive. If the session has ended, the answer is 481. If another
+/// node may have carried out the service, it is 504: "try later" would state that nothing was done.
+pub fn refuse(node: &Node, flow: FlowId, request: &Message, reason: NotRouted) {
+    match reason {
+        NotRouted::Later(TryLater::NoQuorum) => node.counters.count("sip", "no_quorum"),
+        NotRouted::Later(TryLater::QueueFull) => node.counters.count("session", "mailbox_full"),
+        _ => {}
+    }
+    answer(node, flow, request, |open| {
+        let config = node.session_config.load();
+        match reason {
+            NotRouted::Later(_) if node.routes.is_unresolved(flow, request) => open.response(504, reason_of(504), None),
+            NotRouted::Later(reason) => reason.response(&config, open),
+            NotRouted::NoDialog { has_ended } => open.response_after_end(&config, has_ended),
+        }
+    });
+}
+
+/// For a request whose tag belongs to another dialog.
+pub fn answer_481(node: &Node, flow: FlowId, request: &Message) {
+    answer(node, flow, request, |open| open.response_481(&node.session_config.load()));
+}
+
+/// For a request that has crashed its session too often.
+pub fn answer_500(node: &Node, flow: FlowId, request: &Message) {
+    answer(node, flow, request, |open| open.response(500, reason_of(500), None));
+}
+
+fn answer(node: &Node, flow: FlowId, request: &Message, response: impl FnOnce(&OpenRequest) -> Message) {
+    if matches!(request.method(), None | Some("ACK" | "BENOTIFY")) {
+        return;
+    }
+    if let Ok(open) = OpenRequest::of(flow, request) {
+        respond(node, flow, &response(&open));
+    }
+}
+
+pub fn respond(node: &Node, flow: FlowId, response: &Message) {
+    if node.routes.may_answer(node.clock.now(), flow, response) {
+        node.flows.send(flow, response.to_bytes());
+    }
+}
+
+// Continues a session or call that stopped because its record could not be committed.
+
+/// Interval between two checks for a quorum.
+const QUORUM_POLL_MS: u64 = 50;
+
+/// Waits until the state of the record is known, then starts the session if this node still owns it. The request that
+/// it was handling is routed again to the current owner. If the record already contains the request, it counts as a
+/// retransmission.
+pub fn resume(node: Arc<Node>, id: SessionId, at_work: Option<(FlowId, Box<Message>)>) {
+    spawn_local(async move {
+        if has_panicked("session begins again", resume_when_known(&node, &id, at_work)).await {
+            start(&node, &id);
+        }
+    });
+}
+
+async fn resume_when_known(node: &Arc<Node>, id: &SessionId, at_work: Option<(FlowId, Box<Message>)>) {
+    // Meanwhile the router answers 503.
+    while let Err(error @ (CommitError::NoQuorum | CommitError::Closed)) = node.records.store().catch_up().await {
+        tokio::time::sleep(Duration::from_millis(QUORUM_POLL_MS)).await;
+        // A closed store fails every commit at once. The pause keeps the session from restarting in a busy loop.
+        if error == CommitError::Closed {
+            break;
+        }
+    }
+    let is_ours = node.records.owner_of(&record::key(id)) == Some(node.records.incarnation());
+    if !is_ours {
+        node.routes_of(id).forget_flow(id);
+    }
+    if let Some((flow, message)) = at_work {
+        send_to(node, id, flow, message);
+    } else if is_ours {
+        start(node, id);
     }
 }

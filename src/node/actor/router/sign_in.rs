@@ -27,14 +27,11 @@ use tracing::{info, warn};
 
 use crate::actor::node::Node;
 use crate::actor::node::flows::FlowHandle;
-use crate::actor::node::recent_attempts::{Attempt, is_own_client};
-use crate::actor::node::refusals::{cut, line_of};
+use crate::actor::node::refusals::{Attempt, cut, is_own_client, line_of};
 use crate::actor::peer_request::PeerReply;
 use crate::actor::personal_phone::choice;
-use crate::actor::record;
-use crate::actor::record::resolve::{self, Expected};
-use crate::actor::router;
-use crate::actor::router::relay;
+use crate::actor::record::{self, Expected};
+use crate::actor::router::{self, relay};
 use crate::actor::tasks::{self, has_panicked};
 use crate::runtime;
 use crate::store::{CommitRefused, Refusal as StoreRefusal};
@@ -137,7 +134,7 @@ async fn resolve_commit(
     match done {
         Err(error) if !error.is_definite() => {
             let expected = Expected::written(session);
-            resolve::is_committed(node.clone(), session.id.clone(), expected).await.ok_or(error)
+            record::is_committed(node.clone(), session.id.clone(), expected).await.ok_or(error)
         }
         settled => settled,
     }

@@ -11,8 +11,7 @@ use lyncpin_proto::machine::session::Session;
 use tracing::{debug, error, info, warn};
 
 use super::SessionActor;
-use crate::actor::node::recent_attempts::Attempt;
-use crate::actor::node::refused_phones::RefusedPhone;
+use crate::actor::node::refusals::{Attempt, RefusedPhone};
 use crate::trace::masked;
 
 impl SessionActor {

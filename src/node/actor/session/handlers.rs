@@ -1,16 +1,22 @@
 //! The messages a session actor handles.
 
 use actix::{ActorContext, Context, Handler, ResponseFuture};
+use lyncpin_proto::machine::directory::Appearance;
+use lyncpin_proto::machine::effect::NextHop;
 use lyncpin_proto::machine::input::{FlowId, Input};
 use tokio::sync::oneshot;
+use tracing::info;
 
 use super::SessionActor;
 use super::mail::Mail;
 use crate::actor::messages::{FromLink, Prioritise, SessionNotice, StopForSwitchover, StopOutcome};
 use crate::actor::node::hops::DeliveryStatus;
+use crate::actor::node::phone_links;
+use crate::actor::node::refusals::{Attempt, is_own_client};
 use crate::actor::node::session_handle::Inbound;
-use crate::actor::router;
+use crate::actor::{personal_phone, router};
 use crate::supervision::child::SupervisorCommand;
+use crate::trace::masked;
 
 impl Handler<SessionNotice> for SessionActor {
     type Result = ();
@@ -149,6 +155,94 @@ impl Handler<SupervisorCommand> for SessionActor {
         match command {
             SupervisorCommand::Stop => self.receive(Mail::Stop, ctx),
             SupervisorCommand::Probe(_) => {}
+        }
+    }
+}
+
+// The user of a session has chosen another phone.
+
+impl SessionActor {
+    /// The record with this key has changed; `None`: any of them.
+    pub(super) fn phone_chosen(&mut self, key: Option<&str>, ctx: &mut Context<Self>) {
+        let phone_key = personal_phone::key(&self.session.appearance.sip);
+        if self.is_over || key.is_some_and(|key| key != phone_key) {
+            return;
+        }
+        if let Some((appearance, link)) = self.chosen_phone() {
+            self.step(Input::Chosen { appearance: Box::new(appearance), link }, ctx);
+        }
+    }
+
+    /// The chosen phone and a link to it. `None`: the session controls it already, or may not.
+    fn chosen_phone(&self) -> Option<(Appearance, String)> {
+        let present = &self.session.appearance;
+        let choice = personal_phone::choice(&self.node.records, &present.sip)?;
+        let appearance = self.node.session_config.load().user_index.entry_of(&present.sip, &choice)?;
+        if appearance == *present {
+            return None;
+        }
+        let link = if appearance.system == present.system {
+            self.session.link.clone()
+        } else {
+            phone_links::link_of(&self.node, &appearance)?.name.clone()
+        };
+        Some((appearance, link))
+    }
+
+    pub(super) fn phone_changed(&mut self, previous: &Appearance, former_link: &str, ctx: &mut Context<Self>) {
+        let Appearance { sip, device, .. } = &self.session.appearance;
+        info!(
+            session = %self.session.id, user = %sip, device = %masked(device), link = %self.session.link,
+            "the user has chosen another phone"
+        );
+        self.node.counters.count("session", "phone_chosen");
+        self.node.tap.meets(&self.session.id, sip, device);
+        self.node.routes.phone_changed(&self.session, previous);
+        if self.session.link != former_link {
+            self.unbind();
+            self.bind(ctx);
+        } else {
+            self.note_link_in_use();
+        }
+    }
+}
+
+// Reports to the node whether a session's requests reach its front end.
+
+impl SessionActor {
+    fn front_end(&self) -> NextHop {
+        self.session.dialog.next_hop(true, self.node.session_config.load().via_transport == "TLS")
+    }
+
+    pub(super) fn event_attempt(&self) -> Attempt {
+        Attempt::Event { front_end: self.front_end().host }
+    }
+
+    /// In a failover test, the next keep-alive is due at once. It takes the way of an event.
+    pub(super) fn test_front_end_if_wanted(&mut self) {
+        self.is_tester =
+            self.session.keepalive_at.is_some() && self.node.hops.front_ends.add_tester(|| self.front_end());
+        if self.is_tester {
+            self.session.keepalive_at = Some(self.now());
+        }
+    }
+
+    /// A client without a front end may simply have been switched off.
+    pub(super) fn count_undeliverable(&mut self) {
+        let dialog = &self.session.dialog;
+        if !dialog.routes.is_empty() && !is_own_client(&dialog.user_agent) {
+            self.unreached = Some(self.node.hops.front_ends.report_unreached(self.front_end()));
+        }
+    }
+
+    pub(super) fn count_answer(&mut self, status: u16) {
+        self.unreached = None;
+        if status >= 200 && std::mem::take(&mut self.is_tester) {
+            self.node.hops.front_ends.record_answer(&self.front_end(), status);
+        }
+        let attempts = &self.node.refusals.attempts;
+        if status == 200 && attempts.has_refused_events() {
+            attempts.clear(&self.event_attempt());
         }
     }
 }

@@ -8,11 +8,11 @@ use std::sync::Arc;
 use actix::{AsyncContext, Context, WrapFuture};
 use lyncpin_proto::csta::{Event, EventBody, Failure, Outcome, Service};
 use lyncpin_proto::id::Timestamp;
+use lyncpin_proto::machine::deadline;
 use lyncpin_proto::machine::input::Input;
 use lyncpin_proto::machine::profile::is_phone_page;
-use lyncpin_proto::machine::server_choice::Requester;
+use lyncpin_proto::machine::server_choice::{self, Requester};
 use lyncpin_proto::machine::session::{Session, outdate_message_lamp};
-use lyncpin_proto::machine::{deadline, named_server};
 use lyncpin_proto::sip::Message;
 use tracing::debug;
 
@@ -134,7 +134,7 @@ impl SessionActor {
     /// Returns whether the session has moved to the server that a request [names](named_server). If it cannot move, the
     /// request expires, so that no other server gets it.
     pub(super) fn move_to_named_server(&mut self, request: &mut Message, ctx: &mut Context<Self>) -> bool {
-        let Some(name) = named_server::of(request) else { return false };
+        let Some(name) = server_choice::of(request) else { return false };
         let Session { dialog, link, appearance, calls, pending_commands, waiting, .. } = &self.session;
         if !is_phone_page(&dialog.user_agent) || !dialog.owns(request) {
             return false;

@@ -14,14 +14,11 @@
 //! only the lease, unless the machine asks for a confirmation that this node still owns the session.
 
 mod answers;
-mod chosen;
 mod counts;
-mod front_end;
 mod handlers;
 mod link_change;
 mod mail;
-mod start;
-pub mod supervisor;
+pub mod start;
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -43,15 +40,15 @@ use tracing::{error, info};
 use self::answers::Answers;
 use self::link_change::Stay;
 use self::mail::Mail;
+use super::node::refusals::RefusedPhone;
+use super::record::Expected;
 use crate::actor::messages::{Announce, Bind, HasCalls, Invoke, Recovered, Synchronise, Unbind};
 use crate::actor::node::Node;
 use crate::actor::node::links::{LinkMail, TableMail};
 use crate::actor::node::live_calls::CallsOfOne;
 use crate::actor::node::phone_links::LinkUse;
-use crate::actor::node::refused_phones::RefusedPhone;
 pub use crate::actor::node::session_handle::MAILBOX_MAX;
 use crate::actor::node::session_handle::{LastFlows, SessionMail};
-use crate::actor::record::resolve::Expected;
 use crate::actor::{record, router};
 use crate::store::{CommitError, CommitRefused};
 use crate::supervision::child::ChildHandle;
@@ -282,7 +279,7 @@ impl SessionActor {
         let expected = self.expected_record(&batch);
         self.is_committing = true;
         let repeat_until = self.now().after_ms(REPEAT_COMMIT_WITHIN_MS);
-        let lookup = record::resolve::is_committed(self.node.clone(), self.session.id.clone(), expected);
+        let lookup = record::is_committed(self.node.clone(), self.session.id.clone(), expected);
         ctx.wait(lookup.into_actor(self).map(move |committed_version, this, ctx| {
             match committed_version {
                 Some(version) => this.execute_all(version, batch, ctx),

@@ -1,4 +1,4 @@
-//! Starts a session's actor from its record, and ends sessions that cannot run.
+//! Starts and supervises the actors of sessions, and ends sessions that cannot run.
 
 use std::sync::Arc;
 
@@ -9,7 +9,7 @@ use lyncpin_proto::machine::input::Retire;
 use lyncpin_proto::machine::routing::SignInResult;
 use lyncpin_proto::machine::server_choice::Requester;
 use lyncpin_proto::machine::session::{Context, Session};
-use tracing::error;
+use tracing::{error, warn};
 
 use super::{SessionActor, Supervised, link_change};
 use crate::actor::messages::{SessionNotice, Unbind};
@@ -18,6 +18,7 @@ use crate::actor::node::{Node, phone_links};
 use crate::actor::record;
 use crate::actor::router::{relay, sign_in};
 use crate::supervision::child::Starter;
+use crate::supervision::dynamic::{DynamicEvent, DynamicSupervisor, Executor, Plan};
 
 /// Starts a session on this thread: the first time after its sign-in, later from its record alone.
 pub fn start(node: &Arc<Node>, id: &SessionId, starter: Starter) {
@@ -105,5 +106,44 @@ pub fn give_up(node: &Arc<Node>, id: &SessionId) {
 fn unbind(node: &Node, session: &Session) {
     if let Some(link) = node.links.by_name(&session.link).and_then(|entry| entry.mail()) {
         link.unbind.do_send(Unbind { session: session.id.clone() });
+    }
+}
+
+/// Creates the supervisor and registers it with the node, once. It restarts sessions only while it is run.
+pub fn install_supervisor(node: &Arc<Node>, executors: Vec<Executor>) -> DynamicSupervisor<SessionId> {
+    let (for_start, for_events) = (Arc::downgrade(node), Arc::downgrade(node));
+    let mut plan = Plan::new(move |id: &SessionId, starter| match for_start.upgrade() {
+        Some(node) => start(&node, id, starter),
+        None => starter.ignore(),
+    })
+    .executors(executors)
+    .on(move |event| {
+        if let Some(node) = for_events.upgrade() {
+            on_event(&node, event);
+        }
+    });
+    plan.children_max = node.sessions_max;
+    node.sessions.get_or_init(|| DynamicSupervisor::new(plan)).clone()
+}
+
+fn on_event(node: &Arc<Node>, event: &DynamicEvent<SessionId>) {
+    match event {
+        DynamicEvent::Exited { key, exit } => {
+            node.counters.count("session", "died");
+            error!(session = %key, ?exit, "a session actor has crashed; restarting it from its record");
+        }
+        DynamicEvent::GivenUp { key, exit } => {
+            node.counters.count("session", "given_up");
+            error!(session = %key, ?exit, "the session actor crashes repeatedly; its client must sign in again");
+            give_up(node, key);
+        }
+        DynamicEvent::Parked { key, input } => {
+            node.counters.count("session", "parked");
+            error!(session = %key, input, "an input crashed the session three times and is refused from now on");
+        }
+        DynamicEvent::ExecutorHung { executor } => {
+            error!(place = executor, "a session thread does not answer; restart the gateway, the peer takes over");
+        }
+        DynamicEvent::StillRunning { children } => warn!(children, "some sessions did not stop"),
     }
 }

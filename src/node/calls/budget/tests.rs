@@ -4,7 +4,7 @@ use lyncpin_proto::config::{CallRecords, examine};
 use lyncpin_proto::machine::call_journal::{OpenCall, PhoneCall};
 use tokio::time::Instant;
 
-use super::plan::total_bytes;
+use super::total_bytes;
 use super::*;
 use crate::calls::{CALL_BACKS, JOURNALS};
 use crate::clock::Clock;

@@ -1,11 +1,17 @@
-//! The voters' reports on whether they can store, by name.
+//! What the voters report about each other: whether they can store, were reverted, or were killed.
 
+use std::path::PathBuf;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use lyncpin_cluster::health::Obstacle;
 use lyncpin_cluster::node::Status;
+use lyncpin_cluster::standings::ExclusionReason;
+pub use lyncpin_cluster::standings::PeerFault;
+use lyncpin_cluster::stop_notice::ExitMessage;
+use serde::{Deserialize, Serialize};
 
-use super::ClusterNode;
+use super::{ClusterNode, ClusterNodeError, certificates};
 
 /// Why changes are not stored, although heartbeats may arrive.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -57,5 +63,61 @@ impl ClusterNode {
             faults.extend(distant.map(|(to, round_trip)| StoreFault::TooFar { from: from.clone(), to, round_trip }));
         }
         faults
+    }
+}
+
+/// All the watcher needs. Changes with the membership and the certificates.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ExitNotice {
+    exit_message: ExitMessage,
+    /// Certificate, key and authority; `None`: every voter is on this machine.
+    tls: Option<[PathBuf; 3]>,
+    /// How often those files were read again.
+    reloads: usize,
+}
+
+impl ClusterNode {
+    /// `None`: this node has not joined yet.
+    pub fn exit_notice(&self) -> Option<ExitNotice> {
+        let exit_message = self.0.node.exit_message()?;
+        let reloads = self.0.reloads.load(Ordering::Relaxed);
+        let tls = match self.certificate_failure() {
+            Some(_) => certificates::copied(&self.0.tls, &self.0.copies),
+            None => self.0.tls.clone(),
+        };
+        Some(ExitNotice { exit_message, tls, reloads })
+    }
+}
+
+impl ExitNotice {
+    /// Notifies the other nodes once `ended` confirms that the process has exited.
+    pub async fn send_after(&self, ended: impl Future<Output = bool>) -> Result<(), ClusterNodeError> {
+        self.exit_message.send_after(certificates::load(&self.tls)?, ended).await;
+        Ok(())
+    }
+}
+
+// The voter's findings about stores that went back in time, and about replaced machines.
+
+impl ClusterNode {
+    /// Whether the pair has replaced or removed this machine. It must serve no user then.
+    pub fn is_replaced(&self) -> bool {
+        self.0.node.replica().exclusion_reason() == Some(ExclusionReason::Replaced)
+    }
+
+    pub fn peer_faults(&self) -> Vec<PeerFault> {
+        self.0.node.replica().peer_faults()
+    }
+
+    /// The names of the voters that have lost their data, and have not joined again.
+    pub fn emptied_voters(&self) -> Vec<String> {
+        let node = &self.0.node;
+        let is_emptied = |id: u64| id != node.id() && node.links().to(id).is_some_and(|link| link.has_lost_its_store());
+        node.voters().into_iter().filter(|(id, _)| is_emptied(*id)).map(|(_, voter)| voter.name).collect()
+    }
+
+    /// Backups with changes that the pair has lost, and that only this machine had.
+    pub fn lost_backups(&self) -> Vec<PathBuf> {
+        self.0.node.lost_backups()
     }
 }

@@ -1,41 +1,38 @@
 //! This node as a member of the cluster: its voter, on its own runtime, and the messages between nodes.
 
-mod backups;
 pub mod certificates;
 mod clocks;
-pub mod exit_watch;
 pub mod health;
-mod local_voter;
-mod machines;
 pub mod recovery;
-pub mod reverts;
-mod threads;
 
 use std::collections::BTreeMap;
 use std::io;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
-use lyncpin_cluster::membership;
+use lyncpin_cluster::backup;
+use lyncpin_cluster::membership::{self, node_number};
 pub use lyncpin_cluster::node::{FEATURE_LEVEL, Status};
 use lyncpin_cluster::node::{Node, NodeOptions, StartError};
 use lyncpin_cluster::peer::{Relay, Security};
-use lyncpin_cluster::raft::{Role, Voter};
-use lyncpin_cluster::timers::Timers;
+use lyncpin_cluster::raft::{Role, Timers, Voter};
+use lyncpin_cluster::replica::Replica;
 use lyncpin_cluster::wire::Kind;
-use lyncpin_proto::config::{Cluster, Config, LastGood, Pace, VoterRole};
+use lyncpin_proto::config::{Cluster, Config, LastGood, Machine, Pace, VoterRole};
 use parking_lot::Mutex;
+use tokio::runtime::{Builder, Handle, Runtime};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-use self::threads::Threads;
 use super::pair_clock::PairClock;
-use super::peers::{PeerHandler, Peers};
-use super::{Command, CommitError, CommitRefused, FencedStore, Incarnation, Records, Reply, Watch};
+use super::{
+    Command, CommitError, CommitRefused, FencedStore, Incarnation, LocalVoter, PeerHandler, Peers, Records, Reply,
+    Watch,
+};
 
 /// Time-out of a status request: an unreachable node must not delay the administrator.
 const STATUS_TIMEOUT_MS: u64 = 500;
@@ -424,4 +421,108 @@ async fn address(text: &str) -> Result<SocketAddr, ClusterNodeError> {
 fn tls_files(cluster: &Cluster) -> Option<[PathBuf; 3]> {
     let tls = &cluster.tls;
     Some([tls.cert.clone()?, tls.key.clone()?, tls.ca.clone()?])
+}
+
+// A backup of all records.
+
+impl ClusterNode {
+    /// All records at one moment, in the format of a backup file.
+    pub async fn backup(&self) -> Result<Vec<u8>, CommitError> {
+        self.0.node.replica().catch_up().await?;
+        Ok(backup::write(self.0.node.replica().records().machine().snapshot()))
+    }
+}
+
+// The voter continues while the node changes between serving in the pair and serving alone.
+
+impl ClusterNode {
+    /// Rejects the messages of other nodes until the next [`ClusterNode::set_peer_handler`].
+    pub fn clear_peer_handler(&self) {
+        *self.0.handlers.peer_handler.lock() = None;
+    }
+}
+
+impl LocalVoter for ClusterNode {
+    fn name(&self) -> String {
+        Self::name(self)
+    }
+
+    fn replica(&self) -> &Replica {
+        self.0.node.replica()
+    }
+
+    async fn join(&self) -> Result<Records, CommitRefused> {
+        Self::join(self).await
+    }
+
+    fn is_needed_for_quorum(&self) -> bool {
+        self.0.node.voters().len() <= 2
+    }
+
+    async fn set_time(&self, records: &Records) -> i64 {
+        self.adopt_time(records).await
+    }
+
+    fn keep_time(&self) {
+        self.0.clock.leave();
+    }
+}
+
+// The members of the cluster, by their node numbers.
+
+impl ClusterNode {
+    /// In the order of their numbers. A machine that replaces another one is listed from when it votes.
+    pub fn machines(&self) -> Vec<Machine> {
+        let node = &self.0.node;
+        let present = node.voters().into_iter().filter(|(id, voter)| node.named(&voter.name) == Some(*id));
+        let by_number: BTreeMap<_, _> = present.map(|(id, voter)| (number_of(id), voter)).collect();
+        by_number
+            .into_iter()
+            .map(|(number, voter)| Machine { number, address: voter.address, is_witness: voter.role == Role::Witness })
+            .collect()
+    }
+
+    /// Includes this node's.
+    pub async fn answering_numbers(&self) -> Vec<u32> {
+        let others = self.peer_statuses().await.into_iter().filter_map(|(id, status)| status.map(|_| id));
+        others.chain([self.0.node.id()]).map(number_of).collect()
+    }
+
+    /// False while a new machine catches up: the membership that it has may be an old one.
+    pub fn is_listed(&self) -> bool {
+        self.0.node.voters().contains_key(&self.0.node.id())
+    }
+
+    pub fn own_address(&self) -> IpAddr {
+        self.0.node.address().ip()
+    }
+}
+
+fn number_of(id: u64) -> u32 {
+    u32::try_from(node_number(id)).unwrap_or_default()
+}
+
+// The threads for consensus, its disk and its network. Session threads never wait for them.
+
+const COUNT: usize = 2;
+
+/// Unlike a [`Runtime`], this may be dropped inside a task: by a failed start, or by one that a signal interrupts.
+struct Threads {
+    pub handle: Handle,
+    runtime: Option<Runtime>,
+}
+
+impl Threads {
+    pub fn start() -> io::Result<Self> {
+        let runtime = Builder::new_multi_thread().worker_threads(COUNT).thread_name("cluster").enable_all().build()?;
+        Ok(Self { handle: runtime.handle().clone(), runtime: Some(runtime) })
+    }
+}
+
+impl Drop for Threads {
+    fn drop(&mut self) {
+        if let Some(runtime) = self.runtime.take() {
+            runtime.shutdown_background();
+        }
+    }
 }

@@ -34,8 +34,7 @@ use tokio::time::{Instant, sleep_until, timeout_at};
 use super::child::{ExitReports, Starter, StopSignal};
 use super::children::{Children, Launch};
 pub use super::children::{DynamicEvent, Key, NotStarted};
-use super::intensity::{Backoff, Intensity};
-use super::spec::Restart;
+use super::spec::{Backoff, Intensity, Restart};
 use super::supervisor::Ended;
 use crate::runtime::spawn_local;
 

@@ -11,8 +11,7 @@ use futures_util::FutureExt;
 use tokio::time::{Instant, sleep_until, timeout_at};
 
 use super::child::{ChildHandle, Exit, ExitReport, ExitReports, Starter, StopSignal};
-use super::intensity::{Backoff, Intensity, Window};
-use super::spec::{ChildSpec, Restart, StartFailed};
+use super::spec::{Backoff, ChildSpec, Intensity, Restart, StartFailed, Window};
 use super::supervisor::{Ended, Strategy, Supervisor, SupervisorEvent, SupervisorNotStarted};
 
 /// A killed child is dropped by its thread within this time, or the thread hangs.

@@ -7,7 +7,6 @@
 mod queue;
 #[cfg(test)]
 mod tests;
-mod throttle;
 
 use std::future::poll_fn;
 use std::io;
@@ -26,8 +25,8 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::time::{Sleep, sleep, timeout};
 use tracing::warn;
 
+use self::queue::Throttle;
 pub use self::queue::{Outgoing, WAITING_BYTES_MAX};
-use self::throttle::Throttle;
 use super::poll_read_with;
 use super::refused::is_log_due;
 use crate::clock::now_ms;

@@ -5,8 +5,7 @@ use std::cell::Cell;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, DuplexStream};
 use tokio::time::Instant;
 
-use super::queue::RESERVE_BYTES_MAX;
-use super::throttle::{STALL, UNANSWERED_MAX};
+use super::queue::{RESERVE_BYTES_MAX, STALL, UNANSWERED_MAX};
 use super::*;
 
 const ANSWER_BYTES: usize = 4_096;

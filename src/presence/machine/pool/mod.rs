@@ -8,21 +8,19 @@
 mod answer;
 mod changes;
 mod connection;
-mod endpoint;
 mod front_ends;
 mod io;
 mod own;
-mod people;
 mod person;
 mod series;
-mod silence;
 mod table;
-mod timers;
-mod watch;
-
 #[cfg(test)]
 mod tests;
+mod watch;
 
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::{Deref, DerefMut};
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::Arc;
 
 use lyncpin_cluster::backoff::Backoff;
@@ -30,12 +28,10 @@ use lyncpin_proto::id::Timestamp;
 use lyncpin_proto::sip::{Message, reason_of};
 
 use self::answer::Disposition;
-use self::connection::{Connection, Owner, RequestKind, Timer};
+use self::connection::{Connection, Owner, RequestKind, Silence, Timer};
 pub(crate) use self::front_ends::{Delayed, Effects, FrontEnd, FrontEnds, Server, Topology};
 pub use self::io::{Choice, Effect, Input, PoolEvent, PoolMemory, PoolRequest, Settings};
-use self::people::People;
 use self::person::Person;
-use self::silence::Silence;
 use self::watch::Watch;
 
 /// Sign-ins that are open at the same time.
@@ -398,4 +394,120 @@ impl Pool {
 /// Addresses compare without case.
 fn key_of(sip: &str) -> Arc<str> {
     sip.to_ascii_lowercase().into()
+}
+
+// The registered people of one connection. A panic in one person's step removes only that person.
+
+/// By address, in lower case.
+#[derive(Default)]
+struct People {
+    all: BTreeMap<Arc<str>, Person>,
+    /// The person who was changed last in this step.
+    stepping: Option<Arc<str>>,
+}
+
+impl People {
+    /// From now on, a panic of this step counts as that person's.
+    pub fn get_mut(&mut self, key: &Arc<str>) -> Option<&mut Person> {
+        self.stepping = Some(Arc::clone(key));
+        #[cfg(test)]
+        crate::machine::crash::if_planted("pool", key);
+        self.all.get_mut(key)
+    }
+}
+
+impl Deref for People {
+    type Target = BTreeMap<Arc<str>, Person>;
+
+    fn deref(&self) -> &Self::Target {
+        &self.all
+    }
+}
+
+impl DerefMut for People {
+    fn deref_mut(&mut self) -> &mut Self::Target {
+        &mut self.all
+    }
+}
+
+impl Pool {
+    /// Makes a change. After a panic the person is removed and reported, and the result is the default. Other panics
+    /// pass, also those of the watcher, whose subscription serves many people.
+    fn isolating<T: Default>(&mut self, change: impl FnOnce(&mut Self) -> T) -> T {
+        self.people.stepping = None;
+        catch_unwind(AssertUnwindSafe(|| change(self))).unwrap_or_else(|panic| {
+            let watcher = self.connection.settings.watcher.as_deref().unwrap_or_default();
+            let key = self.people.stepping.take().filter(|key| !key.eq_ignore_ascii_case(watcher));
+            let Some((key, person)) = key.and_then(|key| self.people.remove_entry(&key)) else { resume_unwind(panic) };
+            self.connection.signing_in.remove(&key);
+            self.connection.timers.set(Timer::Owner(Owner::Person(key)), None);
+            let sip = person.identity(&self.connection).0.into();
+            self.connection.report(PoolEvent::Crashed { sip });
+            T::default()
+        })
+    }
+}
+
+/// Deadlines of many subjects, each with at most one.
+#[derive(Debug)]
+struct Timers<S> {
+    by_time: BTreeSet<(Timestamp, S)>,
+    by_subject: BTreeMap<S, Timestamp>,
+}
+
+impl<S: Ord + Clone> Timers<S> {
+    pub fn new() -> Self {
+        Self { by_time: BTreeSet::new(), by_subject: BTreeMap::new() }
+    }
+
+    /// Replaces the subject's deadline. `None` removes it.
+    pub fn set(&mut self, subject: S, at: Option<Timestamp>) {
+        let previous = match at {
+            Some(at) => self.by_subject.insert(subject.clone(), at),
+            None => self.by_subject.remove(&subject),
+        };
+        if previous == at {
+            return;
+        }
+        if let Some(previous) = previous {
+            self.by_time.remove(&(previous, subject.clone()));
+        }
+        if let Some(at) = at {
+            self.by_time.insert((at, subject));
+        }
+    }
+
+    pub fn next(&self) -> Option<Timestamp> {
+        self.by_time.first().map(|(at, _)| *at)
+    }
+
+    /// Removes and returns a subject whose deadline has passed, the earliest first.
+    pub fn pop_due(&mut self, now: Timestamp) -> Option<S> {
+        let (at, _) = self.by_time.first()?;
+        if *at > now {
+            return None;
+        }
+        let (_, subject) = self.by_time.pop_first()?;
+        self.by_subject.remove(&subject);
+        Some(subject)
+    }
+}
+
+#[cfg(test)]
+mod timers_tests {
+    use super::*;
+
+    #[test]
+    fn a_subject_has_one_deadline_and_the_earliest_comes_first() {
+        let mut timers = Timers::new();
+        timers.set("a", Some(Timestamp(30)));
+        timers.set("b", Some(Timestamp(20)));
+        timers.set("a", Some(Timestamp(10)));
+        timers.set("c", Some(Timestamp(15)));
+        timers.set("c", None);
+        assert_eq!(timers.next(), Some(Timestamp(10)));
+        assert_eq!(timers.pop_due(Timestamp(9)), None);
+        assert_eq!([timers.pop_due(Timestamp(20)), timers.pop_due(Timestamp(20))], [Some("a"), Some("b")]);
+        assert_eq!((timers.next(), timers.pop_due(Timestamp(99))), (None, None));
+    }
 }

@@ -10,9 +10,8 @@ use lyncpin_proto::sip::{Message, NameAddr};
 
 use super::answer::Disposition;
 use super::connection::{Connection, Owner, RequestKind, Timer};
-use super::endpoint::Endpoint;
 use super::io::{PoolEvent, PoolMemory};
-use super::own::{Next, OwnPresence, Repair};
+use super::own::{Endpoint, Next, OwnPresence, Repair};
 use super::series::{Series, add_notification_extensions, expires_s};
 use crate::machine::document::{
     Fault, PUBLISH_TYPE, Publish, ROAMING_SELF, ROAMING_SELF_TYPE, RoamingData, roaming_list,

@@ -6,8 +6,7 @@ use lyncpin_proto::config::Diagnostic;
 use lyncpin_proto::csta::tree::{Element, Tree};
 use lyncpin_proto::machine::centre::UserType;
 
-use super::warnings::overlap_warnings;
-use super::{Condition, Configuration, Mapping, Profile, Rules, Scope, UserState};
+use super::{Condition, Configuration, Mapping, Profile, Rules, Scope, UserState, overlap_warnings};
 
 /// Largest file of rules.
 pub const RULES_BYTES_MAX: usize = 1024 * 1024;

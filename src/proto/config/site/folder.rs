@@ -1,11 +1,14 @@
 //! A node's copy of the version that it uses, and the keys. With them it starts before it has a quorum.
 
 use std::fs::{self, DirBuilder, File};
-use std::io::{self, ErrorKind};
+use std::io::{self, ErrorKind, Write};
+use std::os::fd::AsRawFd;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
+use std::sync::{Arc, Weak};
 
 use parking_lot::Mutex;
+use rustix::fs::{MemfdFlags, memfd_create};
 use serde::{Deserialize, Serialize};
 
 use super::key_ring::{Key, KeyRing, Sealed};
@@ -126,4 +129,31 @@ fn write(folder: &Path, name: &str, bytes: &[u8]) -> io::Result<()> {
     DirBuilder::new().recursive(true).mode(0o700).create(folder)?;
     write_private(&folder.join(name), bytes)?;
     File::open(folder)?.sync_all()
+}
+
+/// Its path is valid in this process, until it is dropped.
+pub(super) struct MemoryFile {
+    file: File,
+    content: Vec<u8>,
+}
+
+impl MemoryFile {
+    /// The same content has the same path, so two configurations can be compared.
+    pub fn of(content: Vec<u8>) -> io::Result<Arc<Self>> {
+        static OPEN: Mutex<Vec<Weak<MemoryFile>>> = Mutex::new(Vec::new());
+        let mut open = OPEN.lock();
+        open.retain(|file| file.strong_count() > 0);
+        if let Some(same) = open.iter().filter_map(Weak::upgrade).find(|file| file.content == content) {
+            return Ok(same);
+        }
+        let mut file = File::from(memfd_create("setting", MemfdFlags::CLOEXEC)?);
+        file.write_all(&content)?;
+        let file = Arc::new(Self { file, content });
+        open.push(Arc::downgrade(&file));
+        Ok(file)
+    }
+
+    pub fn path(&self) -> String {
+        format!("/proc/self/fd/{}", self.file.as_raw_fd())
+    }
 }

@@ -3,10 +3,8 @@
 //! A node's configuration is its file merged with one version. The result passes the same reader and the same checks as
 //! a file alone, so the rest of the program does not depend on where a key was set.
 
-mod config_file;
 mod folder;
 mod key_ring;
-mod memory_file;
 mod merged;
 mod sections;
 #[cfg(test)]
@@ -14,14 +12,13 @@ mod tests;
 mod three_way;
 mod version;
 
-pub use self::config_file::ConfigFile;
 pub use self::folder::{SealedSecret, SettingsBundle, SettingsFolder};
 pub use self::key_ring::{KeyRing, Sealed};
-pub use self::merged::Merged;
+pub use self::merged::{ConfigFile, Merged};
 pub use self::sections::{
     KeyChange, MACHINE_KEYS, SECTIONS, Sections, Values, all_fields, changes, schema, set, value_at, visit,
 };
 pub use self::three_way::three_way;
 pub use self::version::{STORED, Version};
 pub use super::cross::is_within;
-pub use super::field::{Field, Kind};
+pub use super::reader::{Field, Kind};

@@ -8,8 +8,7 @@ use serde_json::{Map, Value};
 use utoipa::ToSchema;
 
 use crate::config::Config;
-use crate::config::field::{Field, Kind};
-use crate::config::reader::Setting;
+use crate::config::reader::{Field, Kind, Setting};
 
 /// By name.
 pub type Sections = Map<String, Value>;

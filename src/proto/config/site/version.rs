@@ -5,15 +5,13 @@ use std::collections::BTreeMap;
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::folder::SettingsFolder;
-use super::key_ring::Key;
-use super::key_ring::Sealed;
+use super::key_ring::{Key, Sealed};
 use super::sections::{KeyChange, Sections, changes, values, visit};
 use crate::config::Diagnostic;
-use crate::config::field::Kind;
+use crate::config::reader::Kind;
 
 /// A key that names a file has this value, followed by a name in [`Version::files`].
 pub const STORED: &str = "stored:";

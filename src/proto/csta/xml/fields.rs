@@ -2,12 +2,12 @@
 
 use std::borrow::Cow;
 
-use crate::csta::XmlError;
-use crate::csta::namespace::{LCS, Namespace};
+use crate::csta::name::{LCS, Namespace};
 use crate::csta::tree::Element;
 use crate::csta::writer::Writer;
-use crate::csta::{ConnectionId, ConnectionListItem, DeviceRef, LocalState, RedirectionRef};
-use crate::csta::{NATIONAL, SUBSCRIBER};
+use crate::csta::{
+    ConnectionId, ConnectionListItem, DeviceRef, LocalState, NATIONAL, RedirectionRef, SUBSCRIBER, XmlError,
+};
 
 /// An element whose children are read by name. Errors contain the document's root and namespace.
 #[derive(Clone, Copy)]

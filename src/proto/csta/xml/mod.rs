@@ -5,13 +5,11 @@ mod fields;
 mod outcome;
 mod service;
 
-use fields::Fields;
-
-use super::namespace::{Namespace, namespace};
-use super::tree::Tree;
+use super::name::{Namespace, namespace};
+use super::tree::{Tree, XmlError};
 use super::writer::Writer;
-use super::xml_error::XmlError;
 use super::{Event, EventBody, Outcome, Service};
+use fields::Fields;
 
 /// One CSTA document.
 #[derive(Clone, Debug, PartialEq)]

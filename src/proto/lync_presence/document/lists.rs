@@ -1,7 +1,8 @@
 //! Subscriptions to many people at once: the list that requests them, and the list with the result of each.
 
-use super::{DocumentError, text};
+use super::{CATEGORIES_TYPE, Categories, DocumentError, RELATED_TYPE, RLMI_TYPE, multipart, text};
 use crate::csta::writer::Writer;
+use crate::sip::Message;
 
 const BATCH: &str = "http://schemas.microsoft.com/2006/01/sip/batch-subscribe";
 const CATEGORY_LIST: &str = "http://schemas.microsoft.com/2006/09/sip/categorylist";
@@ -127,4 +128,46 @@ impl ResourceList {
             });
         })
     }
+}
+
+/// A notification, or the first one inside the answer to the subscription.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Notification {
+    pub people: Vec<Categories>,
+    pub subscriptions: ResourceList,
+}
+
+impl Notification {
+    /// A part that cannot be read is left out, because it concerns one person only. An empty body is an empty
+    /// notification.
+    pub fn read(message: &Message) -> Result<Self, DocumentError> {
+        let mut notification = Self::default();
+        let content_type = message.headers.get("Content-Type").unwrap_or_default();
+        if message.body.is_empty() {
+            return Ok(notification);
+        }
+        if is(content_type, RELATED_TYPE) {
+            for part in multipart::parts(content_type, &message.body)? {
+                let _: Result<(), DocumentError> = notification.take(part.content_type, part.body);
+            }
+        } else {
+            notification.take(content_type, &message.body)?;
+        }
+        Ok(notification)
+    }
+
+    fn take(&mut self, content_type: &str, body: &[u8]) -> Result<(), DocumentError> {
+        if is(content_type, CATEGORIES_TYPE) {
+            self.people.push(Categories::read(body)?);
+        } else if is(content_type, RLMI_TYPE) {
+            self.subscriptions = ResourceList::read(body)?;
+        } else {
+            return Err(DocumentError::Type(content_type.to_owned()));
+        }
+        Ok(())
+    }
+}
+
+fn is(content_type: &str, expected: &str) -> bool {
+    content_type.split(';').next().unwrap_or_default().trim().eq_ignore_ascii_case(expected)
 }

@@ -4,25 +4,20 @@
 //! attributes and activity tokens are ignored or kept, and never an error.
 
 mod category;
-mod fault;
 mod lists;
 mod multipart;
-mod notification;
 mod publish;
-mod roaming;
 mod state;
-
-pub use category::{Categories, Category};
-pub use fault::{Fault, WRONG_VERSION, WrongVersion};
-pub use lists::{Batch, BatchAction, ResourceList, SubscriptionResult};
-pub use multipart::{Part, parts, related};
-pub use notification::Notification;
-pub use publish::{ExpireType, Publication, Publish};
-pub use roaming::{RoamingData, roaming_list, roaming_list_types};
-pub use state::{State, StateKind};
+#[cfg(test)]
+mod tests;
 
 use crate::csta::XmlError;
 use crate::csta::tree::{Element, Tree};
+pub use category::{Categories, Category, RoamingData, roaming_list, roaming_list_types};
+pub use lists::{Batch, BatchAction, Notification, ResourceList, SubscriptionResult};
+pub use multipart::{Part, parts, related};
+pub use publish::{ExpireType, Fault, Publication, Publish, WRONG_VERSION, WrongVersion};
+pub use state::{State, StateKind};
 
 /// Media types, without parameters.
 pub const PUBLISH_TYPE: &str = "application/msrtc-category-publish+xml";
@@ -81,6 +76,3 @@ fn number(element: Element<'_, '_>, attribute: &str) -> Option<u32> {
 fn text(element: Element<'_, '_>, attribute: &str) -> String {
     element.attribute(attribute).unwrap_or_default().into_owned()
 }
-
-#[cfg(test)]
-mod tests;

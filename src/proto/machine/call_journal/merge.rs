@@ -1,8 +1,7 @@
 //! Enters the whole calls of a driver. Both nodes report each call, in any order and at their own times. So a report can
 //! only add facts, and the first end is final, unless another link must know more about it.
 
-use super::result::CallResult;
-use super::{CALLS_MAX, CallEvent, Journal, OpenCall, PhoneCall, keep_last};
+use super::{CALLS_MAX, CallEvent, CallResult, Journal, OpenCall, PhoneCall, keep_last};
 use crate::id::Timestamp;
 
 /// A node that is later than this has been fenced, and cannot write.

@@ -4,15 +4,14 @@
 //! whole calls ([`merge`]), or from the stored call in which the reports of monitors meet ([`super::monitored_call`]).
 
 mod merge;
-pub mod result;
 #[cfg(test)]
 mod tests;
 
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
-use self::result::{CallFailure, CallResult};
 use super::call::{CALLS_MAX, replaced_id};
 use super::call_back::CallBack;
 use super::device::is_same_number;
@@ -429,4 +428,55 @@ impl Journal {
 
 fn keep_last<T>(list: &mut Vec<T>, max: usize) {
     list.drain(..list.len().saturating_sub(max));
+}
+
+// How a call has ended. Recent calls, webhooks, event streams and the history have the same results.
+
+/// The final state of a call, at one phone or as a whole.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum CallResult {
+    Answered,
+    /// An incoming call was not answered at any phone.
+    Missed,
+    Declined,
+    AnsweredElsewhere,
+    /// The called party has not answered.
+    NoAnswer,
+    Failed,
+    /// It has left the monitored phones, or has ended while no node had a link. It may have been answered.
+    Unknown,
+}
+
+/// Whether a call that stops ringing with this cause (ECMA-269, EventCause) was answered at another phone.
+pub fn is_answered_elsewhere(cause: &str) -> bool {
+    matches!(cause, "multipleAlerting" | "callPickup")
+}
+
+/// Why a call was not connected.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum CallFailure {
+    Busy,
+    NoAnswer,
+    Declined,
+    InvalidNumber,
+    NotAllowed,
+    Congestion,
+    Unreachable,
+}
+
+impl CallFailure {
+    /// From the cause of the Failed event (ECMA-269, EventCause).
+    pub fn from_cause(cause: &str) -> Self {
+        match cause {
+            "busy" | "busyOverflow" | "aCDBusy" => Self::Busy,
+            "callNotAnswered" | "alertTimeExpired" | "timeout" => Self::NoAnswer,
+            "doNotDisturb" | "blocked" => Self::Declined,
+            "destNotObtainable" | "invalidNumberFormat" | "numberUnallocated" | "numberChanged" => Self::InvalidNumber,
+            "invalidAccountCode" | "unauthorisedBearerService" | "lockout" => Self::NotAllowed,
+            "trunksBusy" | "selectedTrunkBusy" | "networkCongestion" | "resourcesNotAvailable" => Self::Congestion,
+            _ => Self::Unreachable,
+        }
+    }
 }

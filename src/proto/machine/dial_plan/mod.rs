@@ -376,7 +376,7 @@ impl DialPlan {
     }
 
     /// Whether this is a valid national or international number of a rare length.
-    pub(in crate::machine) fn is_unusual_number(&self, number: &str) -> bool {
+    pub(super) fn is_unusual_number(&self, number: &str) -> bool {
         self.fit(number) == Fit::Assigned
     }
 

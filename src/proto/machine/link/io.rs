@@ -2,8 +2,8 @@
 
 use crate::config::Cti;
 use crate::csta::{Event, Outcome};
+use crate::machine::effect::LinkFailed;
 use crate::machine::link::ServiceKind;
-use crate::machine::service_request::LinkFailed;
 
 /// Identifies one request on one link; never used twice in a process. A driver maps it to its protocol's own id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]

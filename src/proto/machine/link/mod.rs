@@ -1,33 +1,25 @@
 //! State machine of one CTI link: connect, log in, wait until the PBX is in service, serve, detect a loss, reconnect.
 
-mod contact;
 mod heartbeat;
 mod io;
-mod keep_alive;
 mod login;
-mod open;
-mod rest;
-mod silence;
-
 #[cfg(test)]
 mod tests;
 
-pub use contact::Contact;
-pub use heartbeat::{Beat, Heartbeat};
+use std::collections::{BTreeMap, BTreeSet};
+
+use lyncpin_cluster::backoff::Backoff;
+
+use super::effect::LinkFailed;
+use crate::csta::{Failure, Outcome, Service};
+use crate::id::Timestamp;
+use heartbeat::KeepAlive;
+pub use heartbeat::{Beat, Contact, Heartbeat};
 pub use io::{
     DownReason, Effect, Input, InvokeId, Jitter, LinkRequest, LinkState, LinkTiming, LoginRefusal, Received,
     SystemStatus, Unreadable,
 };
-use lyncpin_cluster::backoff::Backoff;
-pub use open::OpenInvokes;
-pub use rest::{LoginBackoff, is_about_password};
-pub use silence::ServiceKind;
-
-use self::keep_alive::KeepAlive;
-use self::silence::SnapshotSupport;
-use super::service_request::LinkFailed;
-use crate::csta::{Failure, Outcome};
-use crate::id::Timestamp;
+pub use login::{LoginBackoff, is_about_password};
 
 /// See [`Link::expect_quick_restarts`].
 const QUICK_RETRY_MS: u64 = 500;
@@ -444,5 +436,134 @@ impl Link {
             }
             State::Down { .. } | State::Connecting { .. } | State::Authenticating { .. } => None,
         }
+    }
+}
+
+// Requests a PBX has not answered yet.
+
+/// Invoke ids by deadline. Each invoke id is removed exactly once.
+#[derive(Debug, Default)]
+pub struct OpenInvokes {
+    open: BTreeMap<InvokeId, (Timestamp, ServiceKind)>,
+    order: BTreeSet<(Timestamp, InvokeId)>,
+}
+
+impl OpenInvokes {
+    pub(crate) fn put(&mut self, invoke_id: InvokeId, kind: ServiceKind, deadline: Timestamp) {
+        self.take(invoke_id);
+        self.open.insert(invoke_id, (deadline, kind));
+        self.order.insert((deadline, invoke_id));
+    }
+
+    /// `None`: it is no longer open.
+    pub(crate) fn take(&mut self, invoke_id: InvokeId) -> Option<ServiceKind> {
+        let (deadline, kind) = self.open.remove(&invoke_id)?;
+        self.order.remove(&(deadline, invoke_id));
+        Some(kind)
+    }
+
+    pub(crate) fn kind(&self, invoke_id: InvokeId) -> Option<ServiceKind> {
+        self.open.get(&invoke_id).map(|(_, kind)| *kind)
+    }
+
+    /// Removes an expired invoke id, the one with the earliest deadline first.
+    pub(crate) fn take_expired(&mut self, now: Timestamp) -> Option<(InvokeId, ServiceKind)> {
+        let (deadline, invoke_id) = *self.order.first()?;
+        if deadline > now {
+            return None;
+        }
+        self.take(invoke_id).map(|kind| (invoke_id, kind))
+    }
+
+    /// All of them, oldest invoke id first.
+    pub(crate) fn take_all(&mut self) -> Vec<InvokeId> {
+        self.order.clear();
+        std::mem::take(&mut self.open).into_keys().collect()
+    }
+
+    pub(crate) fn deadline(&self) -> Option<Timestamp> {
+        self.order.first().map(|(deadline, _)| *deadline)
+    }
+
+    /// Whether `order` has exactly the open invoke ids, each with its deadline.
+    fn has_all_deadlines(&self) -> bool {
+        self.order.len() == self.open.len()
+            && self.open.iter().all(|(invoke_id, (deadline, _))| self.order.contains(&(*deadline, *invoke_id)))
+    }
+
+    pub(crate) fn len(&self) -> usize {
+        self.open.len()
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.open.is_empty()
+    }
+}
+
+// Detects phone systems that neither carry out nor refuse SnapshotCall.
+
+/// How the link treats a service that is not answered.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ServiceKind {
+    /// It may change something. Without an answer, it may have been carried out.
+    Command,
+    /// It changes nothing and can be repeated.
+    Query,
+    /// SnapshotCall: useful, but optional. A phone system that leaves two unanswered gets no more on this connection.
+    CallSnapshot,
+}
+
+impl ServiceKind {
+    pub fn of(service: &Service) -> Self {
+        match service {
+            Service::SnapshotCall { .. } => Self::CallSnapshot,
+            service if service.changes_world() => Self::Command,
+            _ => Self::Query,
+        }
+    }
+}
+
+/// Missing answers after which the service counts as not supported.
+const SILENCES_MAX: u32 = 2;
+
+/// Counts unanswered SnapshotCalls. One counts only when the phone system answers a later heartbeat, because a
+/// system that was frozen has not refused anything.
+#[derive(Debug, Default)]
+struct SnapshotSupport {
+    /// The service was answered once, so it is supported.
+    has_answered: bool,
+    counted: u32,
+    /// Unanswered requests that wait for a heartbeat's answer.
+    suspected: u32,
+}
+
+impl SnapshotSupport {
+    fn is_unsupported(&self) -> bool {
+        !self.has_answered && self.counted >= SILENCES_MAX
+    }
+
+    fn note_answer(&mut self) {
+        *self = Self { has_answered: true, ..Self::default() };
+    }
+
+    /// A request timed out. Returns whether a heartbeat is needed.
+    fn note_time_out(&mut self) -> bool {
+        self.suspected += 1;
+        !self.has_answered
+    }
+
+    fn heartbeat_answered(&mut self) {
+        self.counted = self.counted.saturating_add(std::mem::take(&mut self.suspected));
+    }
+
+    /// An unexpected message was received. It may be the late answer.
+    fn maybe_late(&mut self) {
+        self.suspected = 0;
+    }
+
+    /// The phone system may run another version now, so the service is tried once more.
+    fn new_generation(&mut self) {
+        self.suspected = 0;
+        self.counted = self.counted.min(SILENCES_MAX - 1);
     }
 }

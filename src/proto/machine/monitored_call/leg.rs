@@ -19,7 +19,7 @@ use serde::{Deserialize, Serialize};
 use crate::csta::{DeviceRef, EventBody, LocalState};
 use crate::id::Timestamp;
 use crate::machine::call::{Call, PARTIES_MAX};
-use crate::machine::call_journal::result::{CallFailure, is_answered_elsewhere};
+use crate::machine::call_journal::{CallFailure, is_answered_elsewhere};
 use crate::machine::device::{address_or_empty, is_address, is_same_number};
 use crate::machine::number::Numbers;
 

@@ -10,8 +10,7 @@ use super::leg::{Departure, OtherParty};
 use super::{Check, LegReport, Observer, SKEW_MS};
 use crate::id::Timestamp;
 use crate::machine::call::replaced_id;
-use crate::machine::call_journal::result::CallResult;
-use crate::machine::call_journal::{OpenCall, PartyChange, PhoneCall};
+use crate::machine::call_journal::{CallResult, OpenCall, PartyChange, PhoneCall};
 use crate::machine::device::is_same_number;
 use crate::machine::dial_plan::is_uncertain;
 

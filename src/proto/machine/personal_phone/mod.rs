@@ -1,21 +1,18 @@
 //! The record of a person who uses the phone page: the chosen phone, favourites, contacts, sign-ins and tokens.
 
-pub mod call_marks;
 mod holders;
-pub mod provided;
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use self::call_marks::CallMarks;
 use self::holders::Owners;
-use self::provided::Provided;
 use super::api_token::Tokens;
 use super::appearance::{Appearance, AppearanceRef, split_phone};
 use super::directory::UserIndex;
 use super::person_id::PersonId;
+use crate::machine::api_token::ApiToken;
 
 /// The last missed calls that a page lists. An earlier call is listed only while its call-back is open.
 pub const MISSED_MAX: usize = 50;
@@ -274,6 +271,79 @@ pub fn own_phones(users: &UserIndex, user: &str, chosen: Option<&Choice>) -> Vec
         }
     }
     phones
+}
+
+// How far a person has seen and cleared the list of recent calls. The calls are in the journals of the phones.
+
+/// Times are milliseconds since 1970.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct CallMarks {
+    /// Calls that had ended by this time are not listed, unless their call-backs are open.
+    pub cleared_ms: u64,
+    /// Missed calls until this time have been looked at.
+    pub seen_ms: u64,
+    /// The address has lost its owner. The next sign-in clears the list.
+    #[serde(rename = "is_of_former_holder")]
+    pub is_of_former_owner: bool,
+    /// The time of that sign-in. Earlier call-backs were the former owner's.
+    #[serde(rename = "holder_since_ms", skip_serializing_if = "Option::is_none")]
+    pub owner_since_ms: Option<u64>,
+}
+
+impl CallMarks {
+    pub fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+
+    pub(crate) fn of_former_owner() -> Self {
+        Self { is_of_former_owner: true, ..Self::default() }
+    }
+}
+
+impl UserProfile {
+    pub fn clear_recent(&mut self, now_ms: u64) {
+        let owner_since_ms = self.marks.owner_since_ms;
+        self.marks = CallMarks { cleared_ms: now_ms, seen_ms: now_ms, owner_since_ms, ..CallMarks::default() };
+    }
+}
+
+/// The last sign-in at the provider.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Provided {
+    /// Identifies the provider, and Lyncpin's registration there. Empty: the access has ended, and the tokens rest until
+    /// the next sign-in.
+    pub registration: String,
+    pub confirmed_ms: u64,
+    /// The objectGUID of the same account in Active Directory.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub domain: Option<String>,
+}
+
+impl ApiToken {
+    pub fn is_provided(&self) -> bool {
+        self.owner.as_ref().is_some_and(|owner| owner.account == PhoneAccount::Provider)
+    }
+}
+
+impl UserProfile {
+    pub fn has_provided_access(&self) -> bool {
+        self.sign_ins.iter().any(|sign_in| sign_in.account == PhoneAccount::Provider)
+            || self.tokens.all.iter().any(ApiToken::is_provided)
+    }
+
+    /// Sign-ins of another registration end, also if no review has noticed the change yet.
+    pub fn confirm_provided(&mut self, provided: Provided) {
+        if self.provided.as_ref().is_some_and(|former| former.registration != provided.registration) {
+            self.suspend_provided();
+        }
+        self.provided = Some(provided);
+    }
+
+    pub fn suspend_provided(&mut self) {
+        self.sign_out(|sign_in| sign_in.account == PhoneAccount::Provider);
+        self.provided = Some(Provided { registration: String::new(), confirmed_ms: 0, domain: None });
+    }
 }
 
 #[cfg(test)]

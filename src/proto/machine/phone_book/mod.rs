@@ -1,22 +1,22 @@
 //! The phone book: people with their numbers, found by any part of a name or number.
 
-mod fold;
 mod merge;
-mod namesakes;
 mod phones;
 mod search;
 mod sharers;
+#[cfg(test)]
+mod tests;
 mod written_number;
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
 use serde::{Deserialize, Serialize};
 
-use self::fold::{Spelling, fold};
+pub use self::merge::{Namesakes, name_key};
 use self::merge::{address_key, merge, number_key};
-pub use self::namesakes::{Namesakes, name_key};
 pub use self::phones::{NamedPhone, NamesOfUsers, find_users};
 pub use self::search::Search;
+use self::search::{Spelling, fold};
 use self::sharers::{SHARERS_MAX, Sharer};
 pub use self::written_number::{contact_uri, uri_of_number};
 use super::tel::Tel;
@@ -267,6 +267,3 @@ fn hash_of(key: &(impl Hash + ?Sized)) -> u64 {
     key.hash(&mut hasher);
     hasher.finish()
 }
-
-#[cfg(test)]
-mod tests;

@@ -14,22 +14,16 @@
 //! in the record: see [`OpenQueries`].
 
 mod batch;
-mod features;
-mod hops;
 mod invariants;
 mod keepalive;
 mod pbx;
 #[cfg(feature = "mutants")]
 mod planted_bugs;
 mod question;
-mod refresh;
 mod report;
 mod request;
 mod service;
 mod settle;
-mod snapshot;
-mod unchanged;
-mod watch;
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -46,15 +40,19 @@ pub(super) use self::request::{interval_too_short, record_routes, unknown_extens
 use super::call::Calls;
 use super::dialog::Dialog;
 use super::directory::Appearance;
-use super::effect::{Effect, EndReason};
+use super::effect::{Effect, EndReason, RequestId};
 use super::input::{Input, Retire};
 use super::outbox::Outbox;
 use super::profile::Profile;
 use super::rules::SessionConfig;
 use super::transaction::{AnsweredRing, OpenRequest};
 use crate::csta::{ConnectionId, Failure, Service};
-use crate::id::{SessionId, Timestamp};
-use crate::machine::service_request::RequestId;
+use crate::id::{SessionId, Timestamp, WATCH_PREFIX};
+use crate::machine::effect::NextHop;
+use crate::machine::profile::is_phone_page;
+use crate::machine::transaction::RemoteCSeq;
+use crate::sip::dialog::default_port;
+use crate::sip::{Message, Uri, Via};
 
 /// The longest delay between two nodes' copies of an event that a switchover allows for.
 const LINK_LAG_MS: u64 = 2_000;
@@ -437,5 +435,86 @@ impl Session {
         let request_id = RequestId(self.next_request_id);
         self.next_request_id += 1;
         request_id
+    }
+}
+
+// Where to send a message to the client if its dialog has no open flow.
+
+impl Session {
+    /// A response goes to the sender of its request, which the Via names (RFC 3261 §18.2.2), or else along the
+    /// dialog's route.
+    pub fn hops_of_answer(&self, config: &SessionConfig, answer: &Message) -> Vec<NextHop> {
+        let route = self.dialog.next_hop(true, config.via_transport == "TLS");
+        let sender = answer.headers.top_via().ok().and_then(|via| sender(&via));
+        let mut hops: Vec<NextHop> = sender.into_iter().collect();
+        if !route.host.is_empty() && !hops.contains(&route) {
+            hops.push(route);
+        }
+        hops
+    }
+}
+
+fn sender(via: &Via) -> Option<NextHop> {
+    let sent_by = Uri::parse(&format!("sip:{}", via.sent_by)).ok()?;
+    let secure = via.transport.eq_ignore_ascii_case("TLS");
+    let host = via.param("received").map_or(sent_by.host, str::to_owned);
+    Some(NextHop { host, port: sent_by.port.unwrap_or(default_port(secure)), secure })
+}
+
+// A watch is a session without a client. It only follows the calls of a phone, and moves between nodes like any session.
+
+const USER_AGENT: &str = "Lyncpin-watch";
+/// No host has this name (RFC 6761).
+const TARGET: &str = "sip:watch.phone-page.invalid";
+
+impl Session {
+    /// `random`: makes its id unique.
+    pub fn watch(random: u64, appearance: Appearance, link: String, now: Timestamp) -> Self {
+        let id = SessionId::new(format!("{WATCH_PREFIX}{random:016x}"));
+        let dialog = Dialog {
+            call_id: id.to_string(),
+            local_tag: id.to_string(),
+            remote_tag: String::new(),
+            local: format!("<{TARGET}>"),
+            remote: format!("<{TARGET}>"),
+            epid: None,
+            target: TARGET.to_owned(),
+            routes: Vec::new(),
+            local_cseq: 0,
+            remote_cseq: RemoteCSeq::starting_at(0),
+            session_expires_s: None,
+            timer_supported: false,
+            // A watch ignores this.
+            expires_at: now,
+            user_agent: USER_AGENT.to_owned(),
+            invite_branch: None,
+            began_cseq: 0,
+            refresh: None,
+        };
+        let line = appearance.line.clone();
+        let profile = Profile::of_user_agent(USER_AGENT);
+        let monitors = vec![Monitor { xref: String::new(), namespace: String::new() }];
+        Self {
+            began: now,
+            monitors,
+            has_unread_settings: true,
+            ..Self::new(id, appearance, line, profile, link, dialog)
+        }
+    }
+
+    pub fn is_watch(&self) -> bool {
+        self.id.is_watch()
+    }
+
+    /// The kind of its client, as administrators see it.
+    pub fn client_name(&self) -> &str {
+        if self.is_watch() {
+            return "watch";
+        }
+        if is_phone_page(&self.dialog.user_agent) { "phone_page" } else { self.profile.name() }
+    }
+
+    fn expires_at(&self) -> Timestamp {
+        if self.is_watch() { Timestamp(u64::MAX) } else { self.dialog.expires_at }
     }
 }

@@ -14,19 +14,18 @@
 //! | requires an unknown extension | 420 |
 //! | is any other one | that of its method |
 
-use super::features::features_body;
+use super::service::features_body;
 use super::{Context, Session};
 use crate::csta::{Failure, Outcome, Payload, Service, XmlError, decode, encode};
-use crate::machine::deadline;
 use crate::machine::dialog::{ALLOW, CSTA_TYPE, SUPPORTED, UNDERSTOOD};
 use crate::machine::effect::{Effect, EndReason, Note};
 use crate::machine::input::FlowId;
-use crate::machine::media;
 use crate::machine::refusal::TryLater;
 use crate::machine::session_timer::RequestedTimer;
 use crate::machine::transaction::{
     AnswerBody, Answered, CSeqOrder, OpenRequest, RemoteCSeq, ReplyPath, Retransmission,
 };
+use crate::machine::{deadline, media};
 use crate::sip::transaction::branch;
 use crate::sip::{Message, reason_of};
 

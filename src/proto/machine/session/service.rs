@@ -4,16 +4,15 @@
 //! command is lost, the command is not sent again: its INFO stays open while `settle` derives the result.
 
 use super::pbx::{Coverage, hide_trunk};
+use super::question::no_such_call;
 use super::request::{reply, xml};
-use super::snapshot::no_such_call;
 use super::{Context, MONITORS_MAX, Monitor, PendingCommand, Session, Waiting};
 use crate::csta::{ConnectionId, FORWARDING_TYPES, Failure, Features, MonitorObject, Outcome, Payload, Service};
 use crate::id::Timestamp;
 use crate::machine::call::CALLS_MAX;
 use crate::machine::dial_plan::Origin;
-use crate::machine::effect::{CommandError, Effect, Note};
+use crate::machine::effect::{CommandError, Effect, LinkFailed, Note, RequestId};
 use crate::machine::refusal::TryLater;
-use crate::machine::service_request::{LinkFailed, RequestId};
 use crate::machine::tel::Tel;
 use crate::machine::transaction::{AnswerBody, OpenRequest};
 use crate::sip::reason_of;
@@ -522,4 +521,45 @@ pub(super) fn note_failure(service: &Service, error: CommandError, effects: &mut
 /// correlatorData is hexBinary.
 fn hex(text: &str) -> String {
     text.bytes().map(|byte| format!("{byte:02x}")).collect()
+}
+
+// GetCSTAFeatures: the features of the gateway, without those that the PBX or the user's phone lacks.
+
+impl Session {
+    /// `by_phone`: the PBX reports the features of a single phone.
+    pub fn set_features_by_phone(&mut self, by_phone: bool) {
+        self.pbx.has_features_by_phone = by_phone;
+    }
+
+    pub(super) fn serve_features(&mut self, cx: Context<'_>, request: Waiting, effects: &mut Vec<Effect>) {
+        if self.pbx.has_features_by_phone && !self.pbx.is_down() && cx.now < request.until {
+            let service = Service::GetCstaFeatures { line: Some(cx.config.device_id(&self.appearance)) };
+            self.put_to_pbx(cx, Waiting { service, ..request }, effects);
+        } else {
+            self.answer_features(cx, &request.open, &request.namespace, None, effects);
+        }
+    }
+
+    /// Without the features of the phone, those of its link apply. A refusal would end the client's sign-in.
+    pub(super) fn answer_features(
+        &mut self,
+        cx: Context<'_>,
+        open: &OpenRequest,
+        namespace: &str,
+        of_phone: Option<&Features>,
+        effects: &mut Vec<Effect>,
+    ) {
+        let offered = of_phone.or(self.pbx.features());
+        let lacking = offered.map(|offered| cx.config.features.lacking(offered)).unwrap_or_default();
+        let body = features_body(cx, namespace, &lacking);
+        let response = self.dialog.answer(open, 200, reason_of(200), cx.config, Some(&body));
+        self.remember(open, 200, AnswerBody::Features { namespace: namespace.to_owned(), lacking });
+        effects.push(reply(open, response));
+    }
+}
+
+/// `lacking`: features of the gateway that the PBX does not offer.
+pub(super) fn features_body(cx: Context<'_>, namespace: &str, lacking: &str) -> String {
+    let features = cx.config.features.without(lacking);
+    xml(&Payload::Outcome(Outcome::GetCstaFeatures { features }), namespace)
 }

@@ -17,9 +17,8 @@ use super::{Context, PendingCommand, Session};
 use crate::csta::{ConnectionId, DeviceRef, Failure, LocalState, Outcome, Service};
 use crate::machine::call::Call;
 use crate::machine::dial_plan::Origin;
-use crate::machine::effect::{CommandError, Effect, Note};
+use crate::machine::effect::{CommandError, Effect, Note, RequestId};
 use crate::machine::reconcile::cleared;
-use crate::machine::service_request::RequestId;
 use crate::sip::reason_of;
 
 /// How long a command may still be on its way to the PBX, or unread in its socket, after the link was lost.

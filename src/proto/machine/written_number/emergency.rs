@@ -1,7 +1,6 @@
 //! A text calls the emergency service only if it plainly names it.
 
-use super::characters::normalised;
-use super::{WrittenNumber, is_frame, words};
+use super::{WrittenNumber, is_frame, normalised, words};
 use crate::machine::dial_plan::DialPlan;
 use crate::machine::tel::{is_separator, unescape};
 

@@ -2,8 +2,7 @@
 
 use std::fmt;
 
-use super::characters::{digit_count, normalised};
-use super::{WHOLE_DIGITS_MIN, WrittenNumber, words};
+use super::{WHOLE_DIGITS_MIN, WrittenNumber, digit_count, normalised, words};
 use crate::machine::tel::{TEXT_BYTES_MAX, Tel};
 
 /// Keys that every phone system sends at once.

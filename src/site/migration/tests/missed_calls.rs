@@ -2,7 +2,7 @@
 
 use lyncpin_node::actor::personal_phone;
 use lyncpin_node::calls::PhoneCall;
-use lyncpin_proto::machine::call_journal::result::CallResult;
+use lyncpin_proto::machine::call_journal::CallResult;
 use lyncpin_proto::machine::personal_phone::UserProfile;
 
 use super::*;

@@ -2,7 +2,6 @@
 //!
 //! No node is drained for it. A node yields the address only while its own half runs, so a lost node leaves nothing behind.
 
-mod clients;
 mod conduct;
 mod ways;
 
@@ -21,7 +20,7 @@ use lyncpin_node::supervision::spec::ChildSpec;
 use lyncpin_node::transport::is_own_address;
 use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::config::Cluster;
-use lyncpin_proto::text::plural::counted;
+use lyncpin_proto::text::counted;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tokio::sync::Notify;
@@ -29,7 +28,7 @@ use tokio::time::{Instant, sleep};
 use tracing::{debug, warn};
 use utoipa::ToSchema;
 
-use self::clients::Clients;
+use self::conduct::Clients;
 use self::ways::{AccessPath, AccessPathResults, AccessPaths};
 use super::VirtualIp;
 

@@ -5,9 +5,7 @@
 mod phone;
 mod scenes;
 mod settings;
-mod snapshot;
 mod trial;
-mod view;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -21,13 +19,14 @@ use lyncpin_node::runtime::spawn_task;
 use lyncpin_node::supervision::spec::ChildSpec;
 use lyncpin_proto::config::Cti;
 use lyncpin_proto::machine::directory::Appearance;
-use lyncpin_proto::text::plural::counted;
+use lyncpin_proto::text::counted;
 use lyncpin_users::files::is_generated;
 use parking_lot::Mutex;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
 use self::phone::Phone;
 use self::trial::Trial;
-pub use self::view::{AcceptanceRequest, AcceptanceView, StepResult, StepView};
 use crate::phone_page::InnerFrontEnd;
 
 /// Runs one acceptance test at a time, and keeps its results.
@@ -176,4 +175,49 @@ impl Acceptance {
             ),
         };
     }
+}
+
+/// The phones with which to run an acceptance test.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct AcceptanceRequest {
+    /// Three extensions of users, or their mail or SIP addresses. The first phone is tested.
+    pub phones: Vec<String>,
+    /// Only describe what would happen.
+    #[serde(default)]
+    pub dry_run: bool,
+}
+
+/// The progress and the result of an acceptance test.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct AcceptanceView {
+    pub is_running: bool,
+    /// Each service that is offered was tried, and none has failed.
+    pub has_passed: bool,
+    /// The plan, the present step, or the conclusion. Empty: this node has run no test.
+    #[serde(rename = "says")]
+    pub message: String,
+    pub steps: Vec<StepView>,
+    /// The numbers that users would see.
+    pub numbers: Vec<String>,
+}
+
+/// One step of an acceptance test, with its result.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct StepView {
+    pub name: String,
+    pub result: StepResult,
+    #[schema(required)]
+    pub trouble: Option<Trouble>,
+}
+
+/// `works`: its effect was seen. `accepted`: no event could show its effect. `not_tried`: an earlier step has failed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum StepResult {
+    Works,
+    Accepted,
+    Fails,
+    NotOffered,
+    NotTried,
 }

@@ -3,15 +3,14 @@
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
-use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
-use lyncpin_admin::http::response::AuditDetail;
+use lyncpin_admin::http::{AuditDetail, JsonBody, RequestBody};
 use lyncpin_admin::routes::audit::Audit;
-use lyncpin_admin::routes::responses::{Executed, Refused};
+use lyncpin_admin::routes::openapi::{Executed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
-use lyncpin_admin::view::role::Role;
 use lyncpin_admin::{ApiError, Done};
 use lyncpin_node::trace::masked;
+use lyncpin_proto::machine::access::Role;
 use utoipa_axum::routes;
 
 use crate::accounts::names::to_sip;

@@ -4,20 +4,19 @@ use axum::Json;
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
 use axum::response::ErrorResponse;
-use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
-use lyncpin_admin::http::response::error_response;
+use lyncpin_admin::http::{JsonBody, RequestBody, error_response};
 use lyncpin_admin::routes::audit::Audit;
-use lyncpin_admin::routes::responses::{Failed, Refused};
+use lyncpin_admin::routes::openapi::{Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
-use lyncpin_admin::view::role::Role;
 use lyncpin_admin::{ApiError, Refusal};
+use lyncpin_proto::machine::access::Role;
 use serde::Deserialize;
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
 use crate::phone_check::PhoneCheck;
-use crate::phone_check::view::LinkTestView;
+use crate::phone_check::phone_systems::LinkTestView;
 
 const PHONE_CHARS_MAX: usize = 128;
 pub(crate) const NO_PHONE: &str = "expected the name of a phone, as the phone system writes it";

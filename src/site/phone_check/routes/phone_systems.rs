@@ -5,14 +5,13 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
 use lyncpin_admin::ApiError;
-use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
-use lyncpin_admin::http::response::{AuditDetail, error_response};
+use lyncpin_admin::http::{AuditDetail, JsonBody, RequestBody, error_response};
 use lyncpin_admin::routes::audit::Audit;
-use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
+use lyncpin_admin::routes::openapi::{Executed, Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
-use lyncpin_admin::view::role::Role;
 use lyncpin_node::trace::masked;
+use lyncpin_proto::machine::access::Role;
 use lyncpin_proto::machine::number::Source;
 use serde::Deserialize;
 use utoipa::{IntoParams, ToSchema};
@@ -21,7 +20,7 @@ use utoipa_axum::routes;
 use super::link_test::{NO_PHONE, may_name_phone};
 use crate::phone_check::PhoneCheck;
 use crate::phone_check::caller_form::CallerTestView;
-use crate::phone_check::view::{ExtensionView, PhoneSystemView, ServiceResultsView};
+use crate::phone_check::phone_systems::{ExtensionView, PhoneSystemView, ServiceResultsView};
 use crate::phone_page::routes::number::NumberSource;
 
 pub(super) fn declare(table: &mut RouteTable<AdminState>) {

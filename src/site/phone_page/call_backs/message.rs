@@ -9,7 +9,7 @@ use lyncpin_node::calls::{PhoneCall, accepts_call_backs, call_back_key, new_call
 use lyncpin_node::runtime::polls;
 use lyncpin_proto::config::is_mail_address;
 use lyncpin_proto::machine::call_back::{CallBack, MESSAGE_CHARS_MAX, Message, Owner};
-use lyncpin_proto::machine::call_journal::result::CallResult;
+use lyncpin_proto::machine::call_journal::CallResult;
 use lyncpin_proto::machine::number::Source;
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::transaction::fingerprint;

@@ -1,6 +1,5 @@
 //! Shows each person the call-backs of that person's teams. `machine::call_back` describes the record.
 
-mod accounts;
 mod index;
 mod message;
 mod settle;
@@ -17,7 +16,7 @@ use lyncpin_node::runtime::{polls, run_blocking};
 use lyncpin_node::store::changes::Changed;
 use lyncpin_proto::machine::call_back::{CallBack, Owner};
 use lyncpin_proto::machine::person_id::{Address, PersonId};
-use lyncpin_proto::text::plural::counted;
+use lyncpin_proto::text::counted;
 use parking_lot::Mutex;
 use tokio::time::sleep;
 
@@ -26,8 +25,8 @@ pub(super) use self::message::{CallBackRequest, RecipientView};
 pub(super) use self::settle::Conversations;
 use super::PhonePage;
 use crate::accounts::phone_problem::PhoneError;
-use crate::people::disputed_calls::DisputedCalls;
 use crate::people::register::{self, PersonRegistry};
+use crate::people::undo::DisputedCalls;
 
 /// As often as a link reads its queues.
 const MEMBERS_EVERY: Duration = Duration::from_secs(1);

@@ -13,7 +13,7 @@ use lyncpin_node::calls::{PhoneCall, call_back_key};
 use lyncpin_node::runtime::spawn_task;
 use lyncpin_node::store::site::Edit;
 use lyncpin_proto::machine::call_back::{CONVERSATION_MS, CallBack, Closing, Owner};
-use lyncpin_proto::machine::call_journal::result::CallResult;
+use lyncpin_proto::machine::call_journal::CallResult;
 use lyncpin_proto::machine::party::is_uncertain;
 use lyncpin_proto::machine::person_id::Address;
 use tokio::time::sleep;

@@ -10,8 +10,7 @@ use axum::extract::{Query, State};
 use axum::response::{ErrorResponse, Response};
 use futures_util::StreamExt;
 use futures_util::stream::{BoxStream, unfold};
-use lyncpin_admin::http::stream::{event_stream, too_many};
-use lyncpin_admin::http::stream_limit::{Reader, StreamLimit};
+use lyncpin_admin::http::stream::{Reader, StreamLimit, event_stream, too_many};
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::table::{Access, RouteTable};
 use lyncpin_node::calls::CallEventBody;
@@ -22,8 +21,8 @@ use tokio::time::timeout;
 use utoipa::IntoParams;
 use utoipa_axum::routes;
 
-use super::bearer::Bearer;
-use super::state::{PhoneState, Shared};
+use super::guard::Bearer;
+use super::{PhoneState, Shared};
 
 /// A comment is sent after this time without an event.
 const SILENCE: Duration = Duration::from_secs(1);

@@ -2,11 +2,11 @@
 
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse, Response};
-use lyncpin_admin::routes::responses::{Responses, documented_error};
+use lyncpin_admin::routes::openapi::{Responses, documented_error};
 use utoipa::{IntoParams, IntoResponses};
 
 use crate::accounts::phone_problem::{PhoneErrorCode, phone_error_response};
-use crate::phone_page::phone_order::{CommandRequest, PhoneAction, PhoneCommandError};
+use crate::phone_page::orders::{CommandRequest, PhoneAction, PhoneCommandError};
 
 pub(crate) const ID_HEADER: &str = "lyncpin-command-id";
 pub(crate) const DEADLINE_HEADER: &str = "lyncpin-deadline";
@@ -90,7 +90,7 @@ mod tests {
     use lyncpin_proto::id::Timestamp;
 
     use super::*;
-    use crate::phone_page::phone_order::NodeTime;
+    use crate::phone_page::orders::NodeTime;
     use crate::phone_page::phone_view::PhoneCommand;
 
     fn read(name: &'static str, value: &str) -> Result<CommandRequest, HeaderError> {

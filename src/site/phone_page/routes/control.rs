@@ -7,13 +7,12 @@ use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
 use lyncpin_admin::Done;
-use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
-use lyncpin_admin::http::response::error_response;
+use lyncpin_admin::http::{JsonBody, RequestBody, error_response};
 use lyncpin_admin::routes::audit::Audit;
-use lyncpin_admin::routes::responses::Executed;
+use lyncpin_admin::routes::openapi::Executed;
 use lyncpin_admin::routes::table::RouteTable;
-use lyncpin_admin::view::role::Role;
 use lyncpin_node::runtime::spawn_task;
+use lyncpin_proto::machine::access::Role;
 use lyncpin_proto::machine::personal_phone::Choice;
 use lyncpin_users::feature::Users;
 use lyncpin_users::phone_book_view::DirectoryEntryView;
@@ -22,12 +21,12 @@ use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::routes;
 
 use super::command::{CommandErrors, CommandHeaders, command_error_response, read_command};
-use super::identity::Owner;
+use super::guard::Owner;
 use super::number::NumberSource;
-use super::state::{PhoneState, Shared};
+use super::{PhoneState, Shared};
 use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode};
 use crate::phone_page::PhonePage;
-use crate::phone_page::phone_order::{CommandRequest, PhoneAction};
+use crate::phone_page::orders::{CommandRequest, PhoneAction};
 use crate::phone_page::phone_view::{AppearanceView, PeopleView, PhoneCommand, PhoneView};
 
 /// People in one answer of the phone book.

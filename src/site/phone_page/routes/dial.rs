@@ -1,14 +1,11 @@
 //! `POST /api/v1/phone/dial`: a program places a call from a person's phone.
 
-use axum::Extension;
-use axum::Json;
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
-use axum::response::IntoResponse;
-use axum::response::Response;
+use axum::response::{IntoResponse, Response};
+use axum::{Extension, Json};
 use lyncpin_admin::Done;
-use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
-use lyncpin_admin::http::response::error_response;
+use lyncpin_admin::http::{JsonBody, RequestBody, error_response};
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::table::{Access, RouteTable};
 use lyncpin_node::logging::AUDIT;
@@ -16,20 +13,19 @@ use lyncpin_proto::machine::access::{AccountStatus, Action, Credential, Denial, 
 use lyncpin_proto::machine::api_token::TokenScope;
 use lyncpin_proto::machine::directory::user_hash;
 use lyncpin_proto::machine::transaction::fingerprint;
-use serde::Deserialize;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use tracing::info;
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
-use super::bearer::Bearer;
 use super::control::submit_with;
-use super::state::{PhoneState, Shared};
+use super::guard::Bearer;
+use super::{PhoneState, Shared};
 use crate::accounts::names::to_sip;
 use crate::accounts::phone_access::error_code_for_page;
 use crate::accounts::phone_problem::{PhoneErrorCode, phone_error_response};
 use crate::accounts::routes::accounts::phone_user;
-use crate::phone_page::phone_order::{DialKey, PhoneAction};
+use crate::phone_page::orders::{DialKey, PhoneAction};
 
 const KEY_BYTES_MAX: usize = 255;
 

@@ -11,23 +11,21 @@ use axum::body::Body;
 use axum::extract::{Query, State};
 use axum::response::{ErrorResponse, Response};
 use futures_util::stream::unfold;
-use lyncpin_admin::http::stream::{event_stream, too_many};
-use lyncpin_admin::http::stream_limit::{Reader, StreamLimit};
+use lyncpin_admin::http::stream::{Reader, StreamLimit, event_stream, too_many};
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::table::RouteTable;
-use lyncpin_admin::view::role::Role;
 use lyncpin_node::runtime::spawn_task;
-use lyncpin_proto::machine::access::Action;
+use lyncpin_proto::machine::access::{Action, Role};
 use serde::Deserialize;
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
 use utoipa::IntoParams;
 use utoipa_axum::routes;
 
-use super::identity::Owner;
-use super::state::{PhoneState, Shared};
+use super::guard::Owner;
+use super::{PhoneState, Shared};
+use crate::phone_page::orders::{CommandRequest, NodeTime, PhoneAction};
 use crate::phone_page::people::PeopleChanges;
-use crate::phone_page::phone_order::{CommandRequest, NodeTime, PhoneAction};
 use crate::phone_page::phone_view::{PhoneCommand, PhoneView};
 
 /// Sent after this time without a change, so that a page notices a frozen node.

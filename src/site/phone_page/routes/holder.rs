@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use axum::extract::State;
 use axum::{Extension, Json};
-use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
+use lyncpin_admin::http::{JsonBody, RequestBody};
 use lyncpin_admin::routes::audit::Audit;
-use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
+use lyncpin_admin::routes::openapi::{Executed, Failed, Refused};
 use lyncpin_admin::routes::table::RouteTable;
 use lyncpin_admin::{Done, Role};
 use lyncpin_proto::machine::personal_phone::Choice;
@@ -14,8 +14,8 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
-use super::identity::Owner;
-use super::state::{PhoneState, Shared};
+use super::guard::Owner;
+use super::{PhoneState, Shared};
 use crate::accounts::phone_problem::PhoneError;
 use crate::accounts::routes::sign_in::run_detached;
 use crate::phone_page::shared_phone;

@@ -2,10 +2,9 @@
 
 use axum::Json;
 use axum::extract::{ConnectInfo, State};
-use lyncpin_admin::http::Caller;
-use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
+use lyncpin_admin::http::{Caller, JsonBody, RequestBody};
 use lyncpin_admin::routes::audit::Audit;
-use lyncpin_admin::routes::responses::{Failed, Refused};
+use lyncpin_admin::routes::openapi::{Failed, Refused};
 use lyncpin_admin::routes::table::{Access, RouteTable};
 use lyncpin_node::logging::AUDIT;
 use serde::{Deserialize, Serialize};
@@ -13,7 +12,7 @@ use tracing::info;
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
-use super::state::{PhoneState, Shared};
+use super::{PhoneState, Shared};
 use crate::accounts::accepts_passwords;
 use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode};
 use crate::accounts::routes::accounts::hashed;

@@ -4,7 +4,6 @@
 //! Each route is about the person who has signed in. Only a token of the site may name another user.
 //! The handlers write their own audit lines.
 
-mod bearer;
 mod call_events;
 pub(crate) mod command;
 mod control;
@@ -12,7 +11,6 @@ mod dial;
 mod events;
 mod guard;
 mod holder;
-mod identity;
 mod invitation;
 pub(crate) mod number;
 mod own_password;
@@ -20,18 +18,25 @@ mod recent;
 mod renewal;
 mod sign_in;
 mod sign_on;
-pub(crate) mod state;
 mod tokens;
 
 use std::sync::Arc;
 
-use axum::extract::DefaultBodyLimit;
+use axum::extract::{DefaultBodyLimit, State};
 use axum::{Router, middleware};
+use lyncpin_admin::backend::Backend;
 use lyncpin_admin::backend_slot::BackendSlot;
+use lyncpin_admin::http::rate_limit::RateLimit;
+use lyncpin_admin::http::scan_queue::ScanQueue;
 use lyncpin_admin::routes::table::RouteTable;
+use lyncpin_proto::machine::personal_phone::UserProfile;
+use tokio::sync::watch;
 use utoipa::openapi::OpenApi;
 
-pub(crate) use self::state::PhoneState;
+use super::orders::NodeTime;
+use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode};
+use crate::phone_page::PhonePage;
+use crate::phone_page::phone_view::PhoneView;
 
 const BODY_BYTES_MAX: usize = 16 * 1024;
 
@@ -69,3 +74,51 @@ pub fn router_for(slot: Arc<BackendSlot>) -> Router {
 pub fn paths() -> OpenApi {
     table().into_openapi()
 }
+
+/// State that all requests of the phone page share.
+pub struct PhoneState {
+    pub(crate) slot: Arc<BackendSlot>,
+    /// Requests without a valid token, for each address.
+    pub(crate) rate_limit: RateLimit,
+    /// The others, for each sign-in: behind a balancer, all pages have one address and reconnect together.
+    sign_in_rate_limit: RateLimit<u64>,
+    pub(crate) scans: ScanQueue,
+}
+
+impl PhoneState {
+    pub fn new(slot: Arc<BackendSlot>) -> Arc<Self> {
+        Arc::new(Self {
+            slot,
+            rate_limit: RateLimit::default(),
+            sign_in_rate_limit: RateLimit::default(),
+            scans: ScanQueue::default(),
+        })
+    }
+
+    pub(crate) fn backend(&self) -> Arc<dyn Backend> {
+        self.slot.backend()
+    }
+
+    fn page(&self) -> Result<Arc<PhonePage>, PhoneError> {
+        Ok(PhonePage::of(&*self.backend())?)
+    }
+
+    /// `None`: this node does not serve pages now.
+    pub(crate) fn time(&self) -> Option<NodeTime> {
+        self.page().ok()?.home_time()
+    }
+
+    fn watch(&self, user: &str) -> Result<watch::Receiver<Arc<PhoneView>>, PhoneError> {
+        Ok(self.page()?.client(user)?.watch())
+    }
+
+    async fn change(&self, user: &str, change: impl Fn(&mut UserProfile) + Sync) -> Result<(), PhoneError> {
+        self.page()?.change_record(user, change).await.map_err(|error| PhoneErrorCode::NotStored.because(error.reason))
+    }
+
+    pub(crate) fn serves_alone(&self) -> bool {
+        self.page().is_ok_and(|page| page.node.serves_alone)
+    }
+}
+
+pub(crate) type Shared = State<Arc<PhoneState>>;

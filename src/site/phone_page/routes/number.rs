@@ -4,17 +4,17 @@ use std::sync::Arc;
 
 use axum::extract::{Query, State};
 use axum::{Extension, Json};
-use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
+use lyncpin_admin::http::{JsonBody, RequestBody};
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::table::RouteTable;
-use lyncpin_admin::view::role::Role;
+use lyncpin_proto::machine::access::Role;
 use lyncpin_proto::machine::number::Source;
 use serde::Deserialize;
 use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::routes;
 
-use super::identity::Owner;
-use super::state::{PhoneState, Shared};
+use super::guard::Owner;
+use super::{PhoneState, Shared};
 use crate::accounts::phone_problem::PhoneError;
 use crate::phone_page::target::ReadingView;
 

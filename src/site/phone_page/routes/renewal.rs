@@ -7,9 +7,9 @@ use std::sync::Arc;
 
 use axum::extract::State;
 use axum::{Extension, Json};
-use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
+use lyncpin_admin::http::{JsonBody, RequestBody};
 use lyncpin_admin::routes::audit::Audit;
-use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
+use lyncpin_admin::routes::openapi::{Executed, Failed, Refused};
 use lyncpin_admin::routes::table::RouteTable;
 use lyncpin_admin::{Done, Role};
 use lyncpin_node::clock::now_ms;
@@ -22,13 +22,13 @@ use tracing::info;
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
-use super::identity::Owner;
+use super::guard::Owner;
 use super::sign_in::end_local_passwords;
-use super::state::{PhoneState, Shared};
+use super::{PhoneState, Shared};
 use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode};
 use crate::accounts::routes::sign_in::run_detached;
 use crate::phone_page::PhonePage;
-use crate::sign_on::account::name_kind;
+use crate::sign_on::subjects::name_kind;
 use crate::sign_on::{SignOn, SignOnReturn};
 
 pub(super) fn declare(table: &mut RouteTable<PhoneState>) {

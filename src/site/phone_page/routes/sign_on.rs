@@ -3,16 +3,15 @@
 use axum::Json;
 use axum::extract::{ConnectInfo, State};
 use axum::response::Response;
-use lyncpin_admin::http::Caller;
-use lyncpin_admin::http::json_body::JsonBody;
+use lyncpin_admin::http::{Caller, JsonBody};
 use lyncpin_admin::routes::audit::Audit;
-use lyncpin_admin::routes::responses::{Failed, Refused};
+use lyncpin_admin::routes::openapi::{Failed, Refused};
 use lyncpin_admin::routes::table::{Access, RouteTable};
 use lyncpin_proto::machine::personal_phone::PhoneAccount;
 use utoipa_axum::routes;
 
 use super::sign_in::{Verified, admit};
-use super::state::{PhoneState, Shared};
+use super::{PhoneState, Shared};
 use crate::accounts::phone_problem::PhoneError;
 use crate::accounts::routes::sign_in::run_detached;
 use crate::phone_page::phone_view::PhoneSignedInView;

@@ -5,21 +5,20 @@ use std::sync::Arc;
 use axum::extract::{Path, State};
 use axum::{Extension, Json};
 use lyncpin_admin::Done;
-use lyncpin_admin::http::json_body::JsonBody;
+use lyncpin_admin::http::JsonBody;
 use lyncpin_admin::routes::audit::Audit;
-use lyncpin_admin::routes::responses::Executed;
+use lyncpin_admin::routes::openapi::Executed;
 use lyncpin_admin::routes::table::RouteTable;
-use lyncpin_admin::view::role::Role;
 use lyncpin_node::logging::AUDIT;
+use lyncpin_proto::machine::access::Role;
 use tracing::info;
 use utoipa_axum::routes;
 
-use super::identity::Owner;
-use super::state::{PhoneState, Shared};
+use super::guard::Owner;
+use super::{PhoneState, Shared};
 use crate::accounts::phone_holders::has_ended;
 use crate::accounts::phone_problem::PhoneError;
-use crate::phone_page::api_token;
-use crate::phone_page::token_view::{CreatedTokenView, NewToken, TokenView};
+use crate::phone_page::tokens::{self, CreatedTokenView, NewToken, TokenView};
 
 pub(super) fn declare(table: &mut RouteTable<PhoneState>) {
     table.add(routes!(list), Role::User, Audit::None);
@@ -55,8 +54,7 @@ async fn add(
 ) -> Result<Json<CreatedTokenView>, PhoneError> {
     let name = new.name.clone();
     let scope = new.scope.name();
-    let created =
-        api_token::issue(&*state.backend(), Some((owner.user.clone(), state.sign_in_of(&owner)?)), new).await?;
+    let created = tokens::issue(&*state.backend(), Some((owner.user.clone(), state.sign_in_of(&owner)?)), new).await?;
     info!(target: AUDIT, user = owner.user, name, scope, "audit: a person added a token");
     Ok(Json(created))
 }
@@ -72,7 +70,7 @@ async fn revoke(
     Extension(owner): Extension<Arc<Owner>>,
     Path(id): Path<String>,
 ) -> Result<Done, PhoneError> {
-    let done = api_token::revoke(&*state.backend(), Some(owner.user.clone()), id).await?;
+    let done = tokens::revoke(&*state.backend(), Some(owner.user.clone()), id).await?;
     info!(target: AUDIT, user = owner.user, outcome = done.done, "audit: a person revoked a token");
     Ok(done)
 }

@@ -1,17 +1,15 @@
 //! The listeners of the phone page, on a thread of their own: thousands of pages must not delay administrators.
 
-mod other_nodes;
 mod page_check;
-mod page_health;
-mod redirect;
 
 use std::sync::Arc;
 
 use axum::Router;
 use axum::extract::{ConnectInfo, Request, State};
-use axum::http::{StatusCode, Uri};
+use axum::http::uri::Authority;
+use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, Uri, header};
 use axum::middleware::{self, Next};
-use axum::response::Response;
+use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::get;
 use lyncpin_admin::http::Caller;
 use lyncpin_admin::server::listener::serve;
@@ -19,15 +17,14 @@ use lyncpin_admin::server::{AdminServer, RELOAD_EVERY, StartError, bind, engine}
 use lyncpin_admin::{health_checks, page};
 use lyncpin_node::runtime::spawn_task;
 use lyncpin_node::transport::{Listener, TlsError};
-use lyncpin_proto::config::{self, LastGood, files};
+use lyncpin_proto::config::{self, Admin, LastGood, ListenAddress, PhonePage, Security, files};
 use lyncpin_proto::machine::alone::LAST_RESORT;
 use tokio::sync::{oneshot, watch};
 use tracing::{error, info};
 
-use self::page_check::PageCheck;
-use self::page_health::PageHealth;
-use super::routes::state::Shared;
-use super::routes::{PhoneState, router};
+use self::page_check::{PageCheck, PageHealth};
+use super::routes::{PhoneState, Shared, router};
+use crate::phone_page::routes::command::{DEADLINE_HEADER, ID_HEADER};
 
 async fn livez(State(state): Shared, uri: Uri) -> String {
     health_checks::livez_answer(&*state.backend(), uri.query())
@@ -78,8 +75,8 @@ pub async fn serve_phone_page(
     let app = Router::new().route("/livez", get(livez)).route("/readyz", get(readyz));
     let app = app.with_state(state.clone());
     let api = router(state.clone()).route_layer(middleware::from_fn(note_visitor));
-    let app = other_nodes::permit_other_nodes(app.merge(page::phone_routes(server.api)).merge(api), &config.nodes);
-    let redirect = redirect::redirect_of(config);
+    let app = permit_other_nodes(app.merge(page::phone_routes(server.api)).merge(api), &config.nodes);
+    let redirect = redirect_of(config);
     let config = config.listeners();
 
     let certificate = engine(&config, copies, "phone_page", server.slot.page_certificate.clone())?;
@@ -139,4 +136,84 @@ pub async fn serve_phone_page(
     server.phone_addresses =
         receiver.await.map_err(|_| StartError::Thread(std::io::ErrorKind::BrokenPipe.into()))??;
     Ok(())
+}
+
+// Lets an open page continue at another node, by the addresses in `[phone_page] nodes`.
+//
+// The kernel of a frozen node still accepts connections. So a browser never tries the second address of a name.
+
+/// Lists the addresses for the page, separated by spaces.
+const NODES_HEADER: HeaderName = HeaderName::from_static("lyncpin-nodes");
+const CONNECT_SELF: &str = "connect-src 'self'";
+
+/// Without addresses, a page sends requests only to the address that it was loaded from.
+fn permit_other_nodes(app: Router, nodes: &[String]) -> Router {
+    if nodes.is_empty() {
+        app
+    } else {
+        app.layer(middleware::from_fn_with_state(Arc::<str>::from(nodes.join(" ")), add_headers))
+    }
+}
+
+/// Any origin is permitted, because the name that people type is not configured. That gives another site nothing: it has
+/// no token, and the header that signing in requires is not permitted.
+async fn add_headers(State(nodes): State<Arc<str>>, request: Request, next: Next) -> Response {
+    let is_preflight = request.method() == Method::OPTIONS;
+    let mut response = if is_preflight { StatusCode::NO_CONTENT.into_response() } else { next.run(request).await };
+    let mut added = vec![(header::ACCESS_CONTROL_ALLOW_ORIGIN, "*".to_owned()), (NODES_HEADER, nodes.to_string())];
+    if is_preflight {
+        added.extend([
+            (header::ACCESS_CONTROL_ALLOW_METHODS, "GET, POST, PUT, DELETE".to_owned()),
+            (
+                header::ACCESS_CONTROL_ALLOW_HEADERS,
+                format!("authorization, content-type, {ID_HEADER}, {DEADLINE_HEADER}"),
+            ),
+            (header::ACCESS_CONTROL_MAX_AGE, "7200".to_owned()),
+        ]);
+    }
+    if let Some(policy) = response.headers().get(header::CONTENT_SECURITY_POLICY).and_then(|one| one.to_str().ok()) {
+        let widened = policy.replace(CONNECT_SELF, &format!("{CONNECT_SELF} {nodes}"));
+        added.push((header::CONTENT_SECURITY_POLICY, widened));
+    }
+    // Err: never, the configuration permits only the characters of an address.
+    let valid = added.into_iter().filter_map(|(name, value)| Some((name, HeaderValue::try_from(value).ok()?)));
+    valid.for_each(|(name, value)| drop(response.headers_mut().insert(name, value)));
+    response
+}
+
+const HTTPS_PORT: u16 = 443;
+
+/// The listener, and its router. `None`: nothing is redirected.
+fn redirect_of(page: &PhonePage) -> Option<(Admin, Router)> {
+    let ListenAddress { host, port: page_port, .. } = page.secure_listener()?.clone();
+    let listen = vec![ListenAddress { security: Security::Tcp, host, port: page.redirect_port? }];
+    let app = Router::new().fallback(async move |headers: HeaderMap, uri: Uri| redirect(&headers, &uri, page_port));
+    Some((Admin { listen, ..page.listeners() }, app))
+}
+
+/// Keeps the name that the browser has used. The redirect is temporary, because the page's port may change.
+fn redirect(headers: &HeaderMap, uri: &Uri, page_port: u16) -> Response {
+    let Some(authority) = headers.get(header::HOST).and_then(|host| Authority::try_from(host.as_bytes()).ok()) else {
+        return StatusCode::BAD_REQUEST.into_response();
+    };
+    let port = if page_port == HTTPS_PORT { String::new() } else { format!(":{page_port}") };
+    let target = uri.path_and_query().map(|target| target.as_str()).filter(|target| target.starts_with('/'));
+    Redirect::temporary(&format!("https://{}{port}{}", authority.host(), target.unwrap_or("/"))).into_response()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_redirect_keeps_name_and_path_and_replaces_the_port() {
+        let location = |host: &str, target: &str, port| {
+            let headers = HeaderMap::from_iter([(header::HOST, host.parse().unwrap())]);
+            let response = redirect(&headers, &target.parse().unwrap(), port);
+            response.headers().get(header::LOCATION).map(|location| location.to_str().unwrap().to_owned())
+        };
+        assert_eq!(location("phone.contoso.com", "/?dial=5101", 443).unwrap(), "https://phone.contoso.com/?dial=5101");
+        assert_eq!(location("[fd00::1]:80", "*", 8443).unwrap(), "https://[fd00::1]:8443/");
+        assert_eq!(location("a b", "/", 443), None);
+    }
 }

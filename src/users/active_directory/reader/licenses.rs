@@ -8,9 +8,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::super::account::{Account, name_hash};
 use super::super::cause::Cause;
 use super::super::entry::Guid;
-use super::super::gap::Gap;
 use super::super::groups::Group;
 use super::{Cache, Controller, Reader, State};
+use crate::active_directory::forest::Gap;
 
 /// `licensed_group` as it was looked up.
 #[derive(Clone, Debug, PartialEq, Eq)]

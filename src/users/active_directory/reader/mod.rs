@@ -22,9 +22,8 @@ pub use self::survey::Survey;
 use super::account::{Account, FLAGS, LeftOut, Mapping, SIP};
 use super::cause::{Cause, LogOn, NotRead};
 use super::entry::{Entry, Guid};
-use super::filter::{line_server_filter, standard_filter};
-use super::forest::{Domain, SchemaAttribute, domain_of};
-use super::gap::Gap;
+use super::forest::{Domain, Gap, SchemaAttribute, domain_of};
+use super::{line_server_filter, standard_filter};
 use crate::files::Loss;
 
 /// People, without contacts and computers.

@@ -3,28 +3,25 @@
 //! Every wrong password counts towards the domain's lock-out. So a password is only tried for an account that would be
 //! let in with it, never for the gateway's own, and not if one more failure would lock the account.
 
-mod lock_out;
 mod name;
 mod person;
-mod probe;
-mod provided;
 mod server;
 mod trial;
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use lyncpin_proto::config::{ActiveDirectory, LdapAddress, Secret};
 use lyncpin_proto::machine::transaction::fingerprint;
 use tokio::sync::Mutex;
 
 use self::name::TypedName;
-pub use self::person::{DomainAccountStatus, Person};
-pub use self::provided::NameKind;
+pub use self::person::{DomainAccountStatus, NameKind, Person};
 pub(crate) use self::server::Answer;
 use self::server::{LAST_RESPONSE_TIMEOUT, Servers, guarded};
 use super::cause::{Cause, LogOn, NotRead};
-use super::connection::{LoadTls, check_password};
-use super::entry::Guid;
+use super::connection::{LoadTls, check_password, check_reachable};
+use super::entry::{Entry, Guid};
 
 /// Accounts in one question.
 const ACCOUNTS_MAX: usize = 100;
@@ -202,5 +199,103 @@ impl DomainAccounts {
             answer.people.extend(self.servers.request(&condition, groups).await?.1.people);
         }
         Ok(answer)
+    }
+}
+
+// The domain's rule for locking accounts after wrong passwords.
+//
+// The domain controller counts the failures of both nodes, and those of every other program.
+
+/// Kerberos permits five minutes between two clocks. In units of 100 ns.
+const CLOCK_SKEW: u64 = 5 * 60 * 10_000_000;
+
+/// The default never locks.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+struct LockOutPolicy {
+    /// Wrong passwords that lock an account. 0: none do.
+    threshold: u64,
+    /// They are forgotten this long after the last one. In units of 100 ns.
+    window: u64,
+}
+
+impl LockOutPolicy {
+    /// The attributes of the domain's own object that [`Self::from_domain`] reads.
+    pub const ATTRIBUTES: [&str; 2] = ["lockoutThreshold", "lockOutObservationWindow"];
+
+    pub fn from_domain(domain: &Entry) -> Self {
+        // Durations are negative.
+        let [threshold, window] = Self::ATTRIBUTES.map(|name| domain.number(name).unwrap_or_default().unsigned_abs());
+        Self { threshold, window }
+    }
+
+    /// Whether the account has had wrong passwords, and one more would lock it.
+    pub fn is_near(self, account: &Entry, now: u64) -> bool {
+        let [failures, last] =
+            ["badPwdCount", "badPasswordTime"].map(|name| account.number(name).unwrap_or_default().unsigned_abs());
+        let is_recent = now < last.saturating_add(self.window).saturating_add(CLOCK_SKEW);
+        self.threshold > 0 && failures > 0 && failures + 1 >= self.threshold && is_recent
+    }
+}
+
+// Tests both steps of a sign-in without a person: a search as the gateway's account, and the new connection on which
+// the person's password would be checked.
+//
+// It must never lock the gateway's account. So it does not repeat a password that the domain has rejected.
+
+/// For each domain controller.
+const REACH_TIMEOUT: Duration = Duration::from_secs(7);
+
+impl DomainAccounts {
+    /// `may_log_on`: another part of the pair has used the password successfully.
+    pub async fn probe(&self, may_log_on: bool) -> Result<(), NotRead> {
+        // First, because people would wait behind a question that gets no answer.
+        let reached = self.first_reachable(&self.servers.addresses).await?;
+        if !may_log_on {
+            return Ok(());
+        }
+        if let Some(refusal) = self.servers.wrong_password().await {
+            return Err(refusal);
+        }
+        let (server, _) = self.servers.request("", &[]).await?;
+        if server != reached {
+            self.first_reachable(&[server]).await?;
+        }
+        Ok(())
+    }
+
+    async fn first_reachable(&self, servers: &[LdapAddress]) -> Result<LdapAddress, NotRead> {
+        let mut tried = Vec::new();
+        for server in servers {
+            match guarded(REACH_TIMEOUT, check_reachable(server, &self.tls, self.is_encrypted)).await {
+                Ok(()) => return Ok(server.clone()),
+                Err(cause) => tried.push((server.to_string(), cause)),
+            }
+        }
+        Err(NotRead(tried))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const MINUTE: u64 = 60 * 10_000_000;
+
+    #[test]
+    fn the_last_attempt_before_a_lock_out_is_left_to_the_person() {
+        for (threshold, failures, minutes_ago, is_near) in [
+            ("5", "3", 0, false),
+            ("5", "4", 0, true),
+            ("5", "4", 34, true),
+            ("5", "4", 35, false),
+            ("0", "99", 0, false),
+            ("1", "0", 0, false),
+        ] {
+            let domain = [("lockoutThreshold", threshold), ("lockOutObservationWindow", "-18000000000")];
+            let account = Entry::from_texts(2, &[("badPwdCount", failures), ("badPasswordTime", "7")]);
+            let found =
+                LockOutPolicy::from_domain(&Entry::from_texts(1, &domain)).is_near(&account, 7 + minutes_ago * MINUTE);
+            assert_eq!(found, is_near, "{failures} of {threshold}, {minutes_ago} minutes ago");
+        }
     }
 }

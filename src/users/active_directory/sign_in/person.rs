@@ -3,11 +3,13 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use ldap3::ldap_escape;
+
 use super::super::account::{ACCOUNT_DISABLED, CONTROL, ORIGINATOR};
+use super::super::cause::NotRead;
 use super::super::entry::{Entry, Guid};
 use super::super::forest::domain_of;
-use super::DomainAccount;
-use super::lock_out::LockOutPolicy;
+use super::{DomainAccount, DomainAccounts, LockOutPolicy, is_closed};
 
 pub(super) const SIP: &str = "msRTCSIP-PrimaryUserAddress";
 const EXPIRES: &str = "accountExpires";
@@ -135,6 +137,68 @@ impl Person {
 
     pub(super) fn has_name_as_address(&self) -> bool {
         self.account.sip.as_ref().is_some_and(|sip| sip.to_lowercase() == format!("sip:{}", self.account.name))
+    }
+}
+
+// Finds the domain account that a provider of single sign-on names.
+
+/// The same text can be one account's log-on name, another one's mail address, and the SIP address of a third.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum NameKind {
+    Sid,
+    LogOn,
+    Mail,
+    /// A log-on name, a mail address or a SIP address.
+    Unknown,
+}
+
+impl DomainAccounts {
+    /// All accounts that this name may mean. Except for a SID, it is in lower case.
+    pub async fn find_provided(&self, kind: NameKind, name: &str) -> Result<Vec<Person>, NotRead> {
+        let text = ldap_escape(name);
+        let by = |condition: String| self.people_with(condition);
+        let mut people = match kind {
+            NameKind::Sid => by(format!("(objectSid={text})")).await?,
+            // Entra ID gives an account its mail address as the name, if that of the domain is private (`.local`).
+            NameKind::LogOn => match self.with_log_on_name(name).await? {
+                Some(person) => vec![person],
+                None => self.people_with_mail(name).await?,
+            },
+            NameKind::Mail => match self.people_with_mail(name).await? {
+                people if people.is_empty() => Vec::from_iter(
+                    self.with_log_on_name(name).await?.filter(|one| one.mail.is_none() && one.account.name == name),
+                ),
+                people => people,
+            },
+            // One attribute at a time: without Lync's schema, a filter with both would have no index.
+            NameKind::Unknown => {
+                let sip = Some(format!("sip:{name}"));
+                let mut people = by(format!("({SIP}=sip:{text})")).await?;
+                people.retain(|person| person.account.sip.as_deref().map(str::to_lowercase) == sip);
+                people.extend(self.with_log_on_name(name).await?);
+                people.extend(self.people_with_mail(name).await?);
+                people
+            }
+        };
+        people.retain(|person| !person.is_placeholder);
+        people.sort_by_key(|person| person.guid);
+        people.dedup_by_key(|person| person.guid);
+        Ok(people)
+    }
+
+    /// A person's former account may still have the mail address, so a disabled one counts only if there is no other.
+    pub(super) async fn people_with_mail(&self, mail: &str) -> Result<Vec<Person>, NotRead> {
+        let mut people = self.people_with(format!("(mail={})", ldap_escape(mail))).await?;
+        // A domain controller ignores accents.
+        people.retain(|person| person.mail.as_deref() == Some(mail));
+        if !people.iter().all(is_closed) {
+            people.retain(|person| !is_closed(person));
+        }
+        Ok(people)
+    }
+
+    async fn people_with(&self, condition: String) -> Result<Vec<Person>, NotRead> {
+        Ok(self.servers.request(&condition, &[]).await?.1.people)
     }
 }
 

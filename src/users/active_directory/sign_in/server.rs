@@ -17,7 +17,7 @@ use super::super::connection::{Connection, LoadTls};
 use super::super::forest::Domain;
 use super::super::groups::Group;
 use super::super::reader::{Controller, PEOPLE, WRONG_PASSWORD_DELAY};
-use super::lock_out::LockOutPolicy;
+use super::LockOutPolicy;
 use super::person::{Person, SIP, ticks_of};
 
 /// Time-out for a domain controller if another attempt follows: a person waits for the answer.

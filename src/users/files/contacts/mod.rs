@@ -1,7 +1,6 @@
 //! The contacts file: people without Lync and without a phone of this site, such as suppliers. It is a table like the
 //! users file, an export of another program, or a vCard file.
 
-mod number;
 pub(super) mod reader;
 mod table;
 #[cfg(test)]
@@ -17,13 +16,11 @@ use lyncpin_proto::machine::dial_plan::DialPlan;
 use lyncpin_proto::machine::directory::USERS_MAX;
 use lyncpin_proto::machine::phone_book::Contact;
 
-pub(crate) use self::number::{NATIONAL_DIGITS_MIN, before_pin};
 pub(crate) use self::reader::{FileContact, FileContacts, Purpose, complete_person};
-pub(crate) use self::table::ContactColumns;
-use super::decoding::Decoding;
+pub(crate) use self::table::{ContactColumns, NATIONAL_DIGITS_MIN, before_pin};
 use super::load::{content, fault_of_file, no_room, shortened, text_of};
-use super::seen_file::{PollOutcome, SeenFile, pair_ms};
-use super::vcard;
+use super::watch::{PollOutcome, SeenFile, pair_ms};
+use super::{Decoding, vcard};
 use crate::records::stable_hash;
 
 /// The setting that names the file.

@@ -10,9 +10,8 @@ use lyncpin_proto::machine::phone_book::{Contact, Namesakes, contact_uri, name_k
 use lyncpin_proto::machine::user_list::Person;
 
 use super::NUMBERS_MAX;
-use super::number::{before_pin, is_italian_mobile, may_lack_zero};
-use super::table::{ContactColumns, ContactTable};
-use crate::files::decoding::Decoding;
+use super::table::{ContactColumns, ContactTable, before_pin, is_italian_mobile, may_lack_zero};
+use crate::files::Decoding;
 use crate::files::load::DIAGNOSTICS_MAX;
 use crate::files::spreadsheet::Damage;
 use crate::files::vcard::{Cards, is_vcard};

@@ -3,7 +3,6 @@
 //! A small workbook can need any amount of memory. So a node and the command read it in a process with limits.
 
 mod excel;
-mod number_format;
 mod open_document;
 pub mod process;
 mod sheet;
@@ -15,7 +14,7 @@ use std::io::{Read, Seek};
 use serde::{Deserialize, Serialize};
 use zip::ZipArchive;
 
-pub use self::number_format::shown_number;
+pub use self::excel::shown_number;
 use self::sheet::{Content, Sheet, SheetTable};
 
 /// The sheet with the users.

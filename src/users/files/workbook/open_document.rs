@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 use std::io::Read;
 
-use super::number_format::number_shown_as;
+use super::excel::number_shown_as;
 use super::sheet::{COLUMNS_MAX, ROWS_MAX, Sheet};
 use super::xml::{Piece, Tag, walk};
 use super::{Found, WorkbookError};

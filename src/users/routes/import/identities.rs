@@ -8,7 +8,7 @@ use lyncpin_proto::config::Diagnostic;
 use lyncpin_proto::machine::directory::user_hash;
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::user_list::{ListedUser, Source};
-use lyncpin_proto::text::plural::counted;
+use lyncpin_proto::text::counted;
 
 use super::plan::{PresentList, key};
 use crate::files::{ImportedRow, is_generated, unused_address};

@@ -1,41 +1,44 @@
 //! `POST /api/v1/users/import`: enters the users of a file, or shows what that would change.
 
-mod blocked;
 mod identities;
-mod leavers;
 mod plan;
 pub(crate) mod upload;
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use axum::Extension;
-use axum::Json;
 use axum::extract::{Query, Request, State};
 use axum::http::StatusCode;
 use axum::response::{ErrorResponse, IntoResponse, Response};
+use axum::{Extension, Json};
 use lyncpin_admin::auth::identity::Identity;
 use lyncpin_admin::backend::Backend;
 use lyncpin_admin::feature::status::memory_limits;
-use lyncpin_admin::http::response::{AuditDetail, ErrorBody, error_response};
+use lyncpin_admin::http::{AuditDetail, ErrorBody, error_response};
 use lyncpin_admin::routes::audit::Audit;
-use lyncpin_admin::routes::responses::{Failed, Refused};
+use lyncpin_admin::routes::openapi::{Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
-use lyncpin_admin::view::role::Role;
-use lyncpin_proto::config::Encoding;
+use lyncpin_proto::config::{Diagnostic, Encoding};
+use lyncpin_proto::machine::access::Role;
+use lyncpin_proto::text::counted;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::router::UtoipaMethodRouterExt;
 use utoipa_axum::routes;
 
 pub use self::identities::Identities;
+use self::plan::key;
 pub use self::plan::{Plan, PresentList, Terms, is_same_line};
 use self::upload::Upload;
 use super::import_queue::ImportQueue;
 use crate::feature::Users;
-use crate::files::{ColumnChoice, ImportRules};
-use crate::identity::{Answers, QuestionsView, summary};
+use crate::files::{ColumnChoice, ImportRules, ImportedRow};
+use crate::identity::{Answers, Description, Key, QuestionsView, Resemblances, summary};
+use crate::leavers::still_out;
+use crate::records::BLOCKED;
 use crate::view::{ImportView, version_of};
+use crate::{Leavers, UserList, source_rows};
 
 const EXAMPLE_FILE: &str =
     "sip,line,device,name\nsip:erin@contoso.com,tel:+14255550105;ext=5105,5105,Erin Ager\nsip:bob,tel:5102,5102,Bob\n";
@@ -213,4 +216,104 @@ fn objection(Plan { view, obstacle, .. }: &Plan, replace: bool) -> Option<String
         return Some(format!("the file has no valid user{}", first.unwrap_or_default()));
     }
     obstacle.as_ref().map(|obstacle| format!("{}; {}", obstacle.allowed, obstacle.remedy))
+}
+
+// Keeps the block of a person whom an import removes, so that a later row without `licensed` does not lift it.
+//
+// The people are stored as hashes, like the [`Leavers`]. Once a person is listed again, the entry has the block.
+
+/// Blocks the rows that do not state `licensed`, and whose people were blocked when an import removed them.
+fn keep_blocked(list: &PresentList, rows: &mut [ImportedRow]) -> Option<Diagnostic> {
+    let list = &list.stored;
+    let blocked = without_listed(list, list.marks_under(BLOCKED));
+    if blocked.is_empty() {
+        return None;
+    }
+    let is_blocked = |row: &&mut ImportedRow| row.absent.licensed && !row.is_disabled && blocked.has(&row.describe());
+    let mut found = Vec::from_iter(rows.iter_mut().filter(is_blocked));
+    for row in &mut found {
+        row.user.appearance.licensed = false;
+        row.absent.licensed = false;
+    }
+    let first = found.first()?;
+    let warning = Diagnostic::warning("still_blocked", "licensed")
+        .at(first.line)
+        .value(counted(found.len(), "row"))
+        .allowed(format!("people who were blocked when they were removed stay so; the first is {}", first.describe()))
+        .remedy("to end that, tick \"May sign in\" under Users, or write `true` in a column `licensed`");
+    Some(warning)
+}
+
+/// The blocked people after an import, if they change. `removed`: the hashes of the addresses that it removes.
+fn blocked_after(list: &PresentList, removed: &BTreeSet<u64>) -> Option<Leavers> {
+    let list = &list.stored;
+    let former = list.marks_under(BLOCKED);
+    let mut next = without_listed(list, former.clone());
+    if !removed.is_empty() {
+        let entries = || source_rows::manual_rows(list).filter(|entry| removed.contains(&key(&entry.user)));
+        next.update(
+            entries().filter(|entry| !entry.user.appearance.licensed).map(|entry| entry.description()),
+            entries().filter(|entry| entry.user.appearance.licensed).map(|entry| entry.description()),
+        );
+    }
+    (next != former).then_some(next)
+}
+
+fn without_listed(list: &UserList, mut blocked: Leavers) -> Leavers {
+    blocked.update(std::iter::empty(), source_rows::manual_rows(list).map(|entry| entry.description()));
+    blocked
+}
+
+/// Disables the rows that state no status, and whose people were marked as having left by an import or the users
+/// file. Returns the leavers of the imports after this one, if they change.
+fn keep_out(
+    list: &PresentList,
+    rows: &mut [ImportedRow],
+    terms: Terms<'_>,
+    diagnostics: &mut Vec<Diagnostic>,
+) -> Option<Leavers> {
+    let stored = &list.stored;
+    let former = stored.leavers();
+    let has_left = |row: &Description| former.has(row) || terms.users.is_some_and(|users| users.file.has_leaver(row));
+    let out = rows_of_leavers(list, rows, has_left);
+    if let Some((first, person)) = out.first_key_value() {
+        diagnostics.push(still_out(out.len(), person).at(rows[*first].line));
+    }
+    for at in out.into_keys() {
+        rows[at].is_disabled = true;
+    }
+
+    let mut next = if terms.replace { Leavers::default() } else { former.clone() };
+    next.update(
+        rows.iter().filter(|row| row.is_disabled).map(ImportedRow::describe),
+        rows.iter().filter(|row| !row.is_disabled && !row.is_skipped()).map(ImportedRow::describe),
+    );
+    (next != former).then_some(next)
+}
+
+/// By their positions. A person whom an administrator has added again is no leaver.
+fn rows_of_leavers(
+    list: &PresentList,
+    rows: &[ImportedRow],
+    has_left: impl Fn(&Description) -> bool,
+) -> BTreeMap<usize, Description> {
+    let unstated = rows.iter().enumerate().filter(|(_, row)| row.absent.status && !row.is_disabled);
+    let mut found =
+        BTreeMap::from_iter(unstated.map(|(at, row)| (at, row.describe())).filter(|(_, row)| has_left(row)));
+    if found.is_empty() {
+        return found;
+    }
+    let similar = Resemblances::new(found.clone().into_iter());
+    for listed in list.entries().map(|entry| entry.description()) {
+        for at in similar.find(&listed) {
+            // A leaver may have a listed namesake, so a name needs the phone beside it.
+            let is_listed = found.get(&at).is_some_and(|row| {
+                listed.shared_key(row).is_some_and(|key| key != Key::Name || listed.shares_phone(row))
+            });
+            if is_listed {
+                found.remove(&at);
+            }
+        }
+    }
+    found
 }

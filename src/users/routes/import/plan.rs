@@ -14,11 +14,10 @@ use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::tel::Tel;
 use lyncpin_proto::machine::transaction::fingerprint;
 use lyncpin_proto::machine::user_list::{ListedUser, Person, Source};
-use lyncpin_proto::text::plural::listed;
+use lyncpin_proto::text::listed;
 
-use super::blocked::{blocked_after, keep_blocked};
 use super::identities::{Identities, Sides};
-use super::leavers::keep_out;
+use super::{blocked_after, keep_blocked, keep_out};
 use crate::entered::EmployeeIds;
 use crate::feature::Users;
 use crate::files::{

@@ -16,7 +16,7 @@ use lyncpin_admin::{
     ApiError, Backend, ClusterView, Done, NodeView, Readiness, Refusal, RefusalView, SeenNode, ServiceView,
     TakeoverView, missing_links, stop,
 };
-use lyncpin_node::actor::node::last_takeover::Takeover;
+use lyncpin_node::actor::node::takeovers::Takeover;
 use lyncpin_node::store::cluster_node::health::StoreFault;
 use lyncpin_node::store::cluster_node::{ClusterNode, FEATURE_LEVEL, StatusSource};
 use lyncpin_proto::alert::Tag;

@@ -2,7 +2,6 @@
 
 pub mod commands;
 pub mod history;
-pub mod history_view;
 pub mod log_level;
 pub mod status;
 pub mod trace;

@@ -8,14 +8,11 @@
 //!
 //! After each call, the link carries out [`Phones::take_notices`]. It sends [`Phones::next_request`] at its own pace.
 
-mod audit;
 mod phone;
 mod phone_system;
 mod picture;
 mod queue;
-mod subscriber;
 mod subscriptions;
-
 #[cfg(test)]
 mod tests;
 
@@ -28,12 +25,11 @@ use lyncpin_proto::csta::{Features, Outcome, Service};
 use lyncpin_proto::id::{SessionId, Timestamp};
 use lyncpin_proto::machine::server_choice::Presence;
 
-use self::audit::Audit;
-use self::phone::{Phone, Trust};
+use self::phone::{Audit, Phone, Trust};
 use self::picture::{Part, Validity};
 pub use self::queue::Priority;
 use self::queue::{Job, Queue};
-use self::subscriber::{Stage, Subscriber};
+use self::subscriptions::{Stage, Subscriber};
 use crate::actor::messages::{FromLink, PhoneState, Purpose, Synchronise};
 
 /// The subscription of a session that does not run here ends after this time, unless it is repeated.

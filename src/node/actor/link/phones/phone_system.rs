@@ -7,11 +7,10 @@ use lyncpin_proto::csta::{Event, EventBody, Failure, MonitorObject, Outcome, Ser
 use lyncpin_proto::id::{SessionId, Timestamp};
 use lyncpin_proto::machine::server_choice::Presence;
 
-use super::audit::Audit;
-use super::phone::{Step, Trust};
+use super::phone::{Audit, Step, Trust};
 use super::picture::{Part, PhoneCache, Validity};
 use super::queue::{Job, Priority, Queue};
-use super::subscriber::{Expectation, Stage};
+use super::subscriptions::{Expectation, Stage};
 use super::{Notice, Phones, RETENTION_MS, RETRY_MS, ROOM_RETRY_MS, Receipt, Request};
 use crate::actor::messages::{FromLink, Purpose, TRIAL};
 

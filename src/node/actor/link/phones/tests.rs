@@ -8,8 +8,7 @@ use lyncpin_proto::csta::{
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 
-use super::audit::{FAST_SILENCE_MS, SEARCH_MS, SILENCE_MS};
-use super::phone::ROOM_RETRIES_MAX;
+use super::phone::{FAST_SILENCE_MS, ROOM_RETRIES_MAX, SEARCH_MS, SILENCE_MS};
 use super::*;
 use crate::actor::messages;
 

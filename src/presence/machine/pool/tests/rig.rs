@@ -7,7 +7,7 @@ use lyncpin_proto::sip::{Message, reason_of};
 
 use crate::machine::LyncPresence;
 use crate::machine::document::{Batch, Categories, Category, Publish, RoamingData, State, StateKind, USER_STATE};
-use crate::machine::pool::endpoint::Endpoint;
+use crate::machine::pool::own::Endpoint;
 use crate::machine::pool::{Effect, Input, Pool, PoolEvent, PoolMemory, PoolRequest, Settings};
 
 pub const ALICE: &str = "sip:alice@lab.example";

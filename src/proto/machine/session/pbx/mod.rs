@@ -10,14 +10,9 @@
 //!
 //! None of this is in the record: it belongs to one link generation, and is requested again after a takeover.
 
-mod answered_elsewhere;
-mod chosen;
 mod connections;
-mod coverage;
 mod events;
 mod origins;
-mod out_of_service;
-mod parties;
 mod settings;
 mod snapshot;
 
@@ -27,22 +22,20 @@ use std::sync::Arc;
 use lyncpin_cluster::backoff::Backoff;
 use lyncpin_cluster::mutant::{Mutant, mutant};
 
-use self::answered_elsewhere::AnsweredElsewhere;
 pub(crate) use self::connections::Parties;
 pub(super) use self::connections::hide_trunk;
-pub(super) use self::coverage::Coverage;
-use self::events::{Early, Since};
+use self::events::{AnsweredElsewhere, Early, Since};
 pub(crate) use self::origins::Names;
-pub(crate) use self::parties::keep_names;
 use self::settings::Reading;
 pub use self::settings::outdate_message_lamp;
+pub(crate) use self::snapshot::keep_names;
 use super::{Context, MONITORS_MAX, Session};
-use crate::csta::{CallInSnapshot, Failure, Features, MonitorObject, Outcome, Service};
+use crate::csta::{CallInSnapshot, DeviceRef, EventBody, Failure, Features, MonitorObject, Outcome, Service};
 use crate::id::Timestamp;
+use crate::machine::appearance::Appearance;
 use crate::machine::call::Calls;
-use crate::machine::effect::{Effect, Note};
-use crate::machine::reconcile::catch_up;
-use crate::machine::service_request::{LinkFailed, RequestId};
+use crate::machine::effect::{Effect, LinkFailed, Note, RequestId};
+use crate::machine::reconcile::{catch_up, reconcile};
 
 /// Most events kept while a snapshot is pending, or while a MakeCall has no answer yet.
 pub const EARLY_MAX: usize = 64;
@@ -565,6 +558,106 @@ impl Session {
             View::Up if self.pbx.is_monitored() => self.request_snapshot(cx, effects),
             View::Up if !self.monitors.is_empty() => self.start_sync(cx, effects),
             _ => {}
+        }
+    }
+}
+
+// The user has chosen another phone. The dialog stays, and the client sees the calls of the new phone.
+
+impl Session {
+    /// `link`: that of the new phone's system.
+    pub(super) fn on_chosen(
+        &mut self,
+        cx: Context<'_>,
+        appearance: Appearance,
+        link: String,
+        effects: &mut Vec<Effect>,
+    ) {
+        if appearance == self.appearance && link == self.link {
+            return;
+        }
+        // No snapshot of the new phone shows whether the former one has carried out its open commands.
+        for pending in &mut self.pending_commands {
+            pending.is_unresolved = true;
+        }
+        self.resolve_without_snapshot(cx, effects);
+
+        for event in reconcile(&self.line, &self.calls, &Calls::default()) {
+            self.report(cx, event, effects);
+        }
+
+        self.calls = Calls::default();
+        self.pbx_call_ids.clear();
+        self.pbx.forget_events();
+        self.pbx.begun.clear();
+        self.pbx.again = false;
+        self.pbx.may_lack_settings = true;
+        self.monitor_refusal = None;
+        if let Some(xref) = self.pbx.xref.take() {
+            let request_id = self.invoke(cx, Service::MonitorStop { xref }, effects);
+            self.pbx.stopping = Some(request_id);
+        }
+
+        let previous = Box::new(std::mem::replace(&mut self.appearance, appearance));
+        let former_link = std::mem::replace(&mut self.link, link);
+        let is_same_link = former_link == self.link;
+        effects.push(Effect::PhoneChanged { former: previous, former_link });
+        if !is_same_link {
+            // The new link reports whether it is up.
+            self.pbx.view = View::Unknown;
+        } else if self.pbx.is_ready() && !self.monitors.is_empty() {
+            self.start_sync(cx, effects);
+        }
+        self.flush_events(cx, effects);
+    }
+}
+
+// Whether the session's calls are all calls of the phone. Only then may an answer deny that a call exists.
+
+/// How far the session's calls cover those of the phone.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Coverage {
+    /// A snapshot has ended, and no event was lost since. If the PBX cannot list calls, no more can be learned.
+    Complete,
+    /// A call may be missing, until the link, a snapshot or the answer to a MakeCall arrives.
+    Pending,
+    /// A call may be missing, because the link, the monitor or the snapshot has failed.
+    Failed,
+}
+
+impl Session {
+    pub(super) fn coverage(&self) -> Coverage {
+        match self.pbx.view {
+            View::Down { .. } if self.is_out_of_service && self.pbx.is_unreachable() => Coverage::Failed,
+            View::Unknown | View::Down { .. } | View::Syncing(_) => Coverage::Pending,
+            View::Up if !self.pbx.has_snapshot => Coverage::Failed,
+            View::Up if self.pbx.has_hidden || self.pbx.has_early() => Coverage::Pending,
+            View::Up => Coverage::Complete,
+        }
+    }
+}
+
+// Reports to the client that its phone is out of service, and that it is back.
+
+impl Session {
+    fn out_of_service_event(&self) -> EventBody {
+        EventBody::OutOfService { device: DeviceRef::device(self.line.as_str()), cause: Some("maintenance".into()) }
+    }
+
+    fn out_of_service(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
+        if self.is_out_of_service || self.monitors.is_empty() {
+            return;
+        }
+        self.is_out_of_service = true;
+        self.enqueue(cx, self.out_of_service_event(), effects);
+        self.serve_waiting(cx, effects);
+    }
+
+    /// A phone that is itself out of service stays so, until the PBX reports that it is back.
+    fn back_in_service(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
+        if std::mem::take(&mut self.is_out_of_service) && !self.is_unregistered {
+            let device = DeviceRef::device(self.line.as_str());
+            self.enqueue(cx, EventBody::BackInService { device, cause: Some("normal".into()) }, effects);
         }
     }
 }

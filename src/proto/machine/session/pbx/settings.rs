@@ -11,8 +11,7 @@ use super::BUSY_RETRY;
 use crate::csta::{DeviceRef, Event, EventBody, FORWARDING_TYPES, Outcome, Service};
 use crate::id::Timestamp;
 use crate::machine::dial_plan::Origin;
-use crate::machine::effect::Effect;
-use crate::machine::service_request::RequestId;
+use crate::machine::effect::{Effect, RequestId};
 
 /// The delay before known settings are read again. After a takeover, the PBX must first start the monitors.
 const READ_AGAIN_AFTER_MS: u64 = 5_000;

@@ -1,4 +1,0 @@
-//! Text that people and spreadsheets read.
-
-pub mod csv_cell;
-pub mod plural;
