@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes countries.txt and examples.txt of src/proto/machine/dial_plan. It needs `pip install phonenumbers`."""
+"""Writes countries.txt and examples.txt of src/core/numbers/dial_plan. It needs `pip install phonenumbers`."""
 
 import importlib
 import itertools
@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 LIBRARY: Any = importlib.import_module("phonenumbers")
-FOLDER = Path(__file__).parent.parent / "src/proto/machine/dial_plan"
+FOLDER = Path(__file__).parent.parent / "src/core/numbers/dial_plan"
 HEAD = f"""# Made by .ci/countries.py from the metadata of libphonenumber {LIBRARY.__version__}, which is Copyright (C) 2009 The
 # Libphonenumber Authors, and licensed under the Apache License, Version 2.0.
 """

@@ -10,11 +10,11 @@ use crate::goals::Goals;
 use crate::history::{History, OpenError};
 use crate::live::{self, BalancerPart, Doctor, Live, Load, ObserverPart, Phones};
 use crate::report;
+use crate::run_result::judge;
 #[cfg(feature = "sim")]
 use crate::sim;
 use crate::soak::Soak;
 use crate::tally::Tally;
-use crate::verdict::judge;
 
 /// Breaks a pair of Lyncpin nodes on purpose and reports the effect on its users.
 #[derive(Debug, Parser)]

@@ -24,12 +24,12 @@ pub mod live;
 #[cfg(feature = "mutants")]
 pub mod mutants;
 pub mod report;
+pub mod run_result;
 #[cfg(feature = "sim")]
 pub mod sim;
 pub mod soak;
 pub mod tally;
 mod trunk;
 mod usage;
-pub mod verdict;
 
 pub use lyncpin_lab::random;

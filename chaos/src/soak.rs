@@ -10,8 +10,8 @@ use anyhow::ensure;
 use clap::Args;
 
 use crate::live::{Live, Profile, free_folder};
+use crate::run_result::RunResult;
 use crate::tally::{Tally, time};
-use crate::verdict::RunResult;
 
 /// Approximate time for sign-in, healing and convergence in a live run.
 const AROUND_FAULTS_S: u64 = 15;

@@ -6,7 +6,7 @@ use std::{fmt, fs, io};
 
 use serde::{Deserialize, Serialize};
 
-use crate::verdict::{Outcome, RunResult};
+use crate::run_result::{Outcome, RunResult};
 
 /// The file with the results of a batch of simulated seeds.
 pub(crate) const SIMULATED: &str = "simulated.json";
@@ -205,7 +205,7 @@ mod tests {
     use super::*;
     use crate::check::golden::Golden;
     use crate::history::Phase;
-    use crate::verdict::judge;
+    use crate::run_result::judge;
 
     fn put(folder: &Path, name: &str, paper: &impl Serialize) {
         fs::create_dir_all(folder).expect("a folder");

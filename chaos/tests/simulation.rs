@@ -6,7 +6,7 @@
 use lyncpin_chaos::sim::batch::run_seed;
 use lyncpin_chaos::sim::{Plan, Profile, Violation, run_beside};
 use lyncpin_cluster::runtime::check_in_simulation;
-use lyncpin_proto::machine::link::LinkViolation;
+use lyncpin_core::link::LinkViolation;
 
 #[test]
 fn the_same_seed_is_the_same_run_and_another_one_is_another() {

@@ -32,9 +32,9 @@ pub mod replica;
 mod replication;
 pub mod runtime;
 pub mod snapshot;
-pub mod standings;
 pub mod stop_notice;
 pub mod store;
+pub mod voter_states;
 pub mod wire;
 
 pub use envelope::{EnvelopeError, Unknown};

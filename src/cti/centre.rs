@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use lyncpin_proto::alert::Alert;
-use lyncpin_proto::machine::centre::{CentreStatus, UserType};
+use lyncpin_core::alert::Alert;
+use lyncpin_core::people::centre::{CentreStatus, UserType};
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 

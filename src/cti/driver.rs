@@ -4,12 +4,12 @@ use std::future::Future;
 use std::io;
 use std::pin::Pin;
 
-use lyncpin_proto::alert::Alert;
-use lyncpin_proto::csta::Service;
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::link::{InvokeId, LinkRequest, Received, Unreadable};
-use lyncpin_proto::machine::phone_book::NamedPhone;
-use lyncpin_proto::machine::whole_call::CallNews;
+use lyncpin_core::alert::Alert;
+use lyncpin_core::call_records::whole_call::CallNews;
+use lyncpin_core::link::{InvokeId, LinkRequest, Received, Unreadable};
+use lyncpin_core::people::phone_book::NamedPhone;
+use lyncpin_protocol::csta::Service;
+use lyncpin_protocol::id::Timestamp;
 use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncRead, AsyncWrite};
 

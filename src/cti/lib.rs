@@ -2,8 +2,6 @@
 //! events. It does no I/O and contains no rule about sessions.
 //!
 //! "Add a phone system" in `CONTRIBUTING.md` lists every step for a new driver.
-//!
-//! This crate may use `lyncpin-proto` and `lyncpin-cluster`.
 
 #![cfg_attr(not(test), deny(clippy::unwrap_used, clippy::disallowed_methods))]
 
@@ -18,8 +16,8 @@ mod party_origins;
 pub mod recording;
 mod systems;
 
-pub use lyncpin_proto::config::{CtiAddress, PhoneSystem};
-pub use lyncpin_proto::machine::effect::{LinkFailed, RequestId};
+pub use lyncpin_config::{CtiAddress, PhoneSystem};
+pub use lyncpin_core::session::effect::{LinkFailed, RequestId};
 
 pub use driver::{
     BoxedStream, ByteStream, Connecting, Connector, Driver, EncodeError, LinkBroken, Output, SettingChange,

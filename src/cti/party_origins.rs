@@ -21,10 +21,10 @@ use std::fmt;
 use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 
-use lyncpin_proto::csta::{DeviceRef, Event, EventBody, LocalState, Outcome};
-use lyncpin_proto::machine::dial_plan::Origin;
-use lyncpin_proto::machine::link::Received;
-use lyncpin_proto::machine::party::Party;
+use lyncpin_core::link::Received;
+use lyncpin_core::numbers::dial_plan::Origin;
+use lyncpin_core::numbers::party::Party;
+use lyncpin_protocol::csta::{DeviceRef, Event, EventBody, LocalState, Outcome};
 
 use crate::Output;
 
@@ -273,9 +273,9 @@ fn call_ids(event: &mut EventBody) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
-    use lyncpin_proto::config::{Cti, Secret};
-    use lyncpin_proto::csta::{self, ConnectionId, ConnectionListItem, ED3, Payload, RedirectionRef};
-    use lyncpin_proto::id::Timestamp;
+    use lyncpin_config::{Cti, Secret};
+    use lyncpin_protocol::csta::{self, ConnectionId, ConnectionListItem, ED3, Payload, RedirectionRef};
+    use lyncpin_protocol::id::Timestamp;
 
     use super::*;
     use crate::Driver;

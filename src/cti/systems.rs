@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use lyncpin_proto::config::{Cti, PhoneSystem, Secret};
+use lyncpin_config::{Cti, PhoneSystem, Secret};
 
 use super::asterisk::AsteriskDriver;
 use super::csta::CstaDriver;

@@ -1,8 +1,6 @@
 //! The features that report to other programs: [`webhooks`] for a CRM, "In a call" in [`teams`], and alerts and messages by
 //! [`mail`].
 //! [`watches`] follows the phones whose calls they report. No feature here imports another one.
-//!
-//! This crate may use `lyncpin-admin` and the crates below it.
 
 #![cfg_attr(not(test), deny(clippy::unwrap_used, clippy::disallowed_methods))]
 

@@ -1,6 +1,6 @@
 //! The simulated phone system that `[lab] embedded_pbx` asks for, on the addresses of the configured links.
 
-use lyncpin_proto::config::{Config, Cti, PhoneSystem};
+use lyncpin_config::{Config, Cti, PhoneSystem};
 
 use super::pbx::{DeviceRange, LinkOptions, PbxLab, PbxOptions, StartError};
 

@@ -1,6 +1,4 @@
 //! The laboratory: simulated parts for trials and tests without a PBX, Lync or a load balancer.
-//!
-//! This crate may use `lyncpin-users` and the crates below it.
 
 #![cfg_attr(not(test), deny(clippy::unwrap_used, clippy::disallowed_methods))]
 

@@ -9,8 +9,8 @@ use std::{fs, io};
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use lyncpin_config::write_private;
 use lyncpin_node::runtime::spawn_blocking;
-use lyncpin_proto::config::write_private;
 use parking_lot::{Mutex, MutexGuard};
 use ring::rand::{SystemRandom, generate};
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use lyncpin_node::client::RccUser;
-use lyncpin_proto::csta::LocalState;
+use lyncpin_protocol::csta::LocalState;
 
 use super::pbx::CallSeen;
 

@@ -4,7 +4,7 @@ use std::sync::OnceLock;
 use std::sync::atomic::{AtomicI64, Ordering};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use lyncpin_proto::id::Timestamp;
+use lyncpin_protocol::id::Timestamp;
 use time::UtcDateTime;
 use tokio::time::Instant;
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use hyper::Method;
-use lyncpin_proto::config::{EntraApplication, HttpUrl, Secret, SecretError};
+use lyncpin_config::{EntraApplication, HttpUrl, Secret, SecretError};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use ring::digest::{SHA256, digest};
 use serde_json::{Value, json};

@@ -1,4 +1,5 @@
-//! The core of a node: it carries out the decisions of `lyncpin-proto`, and has no rules of its own.
+//! The core of a node: it carries out the decisions of `lyncpin-core`. Only the moves of sessions in `actor::failover` and
+//! the call-backs in `calls` decide here, because they need the records of the whole node.
 //!
 //! A module imports only from those in the rows before it.
 //!
@@ -12,8 +13,6 @@
 //! | [`client`] | signs in like Lync, for the phone page and for tests |
 //! | [`entra`] | signs an application in to Entra ID |
 //! | [`actor`] | flows, router, sessions, links and failover |
-//!
-//! This crate may use `lyncpin-cti`, `lyncpin-proto` and `lyncpin-cluster`.
 
 #![cfg_attr(not(test), deny(clippy::unwrap_used, clippy::disallowed_methods))]
 
@@ -21,7 +20,6 @@ pub mod actor;
 pub mod calls;
 pub mod client;
 pub mod clock;
-pub mod countdown;
 pub mod counters;
 pub mod disk_space;
 pub mod entra;
@@ -29,6 +27,7 @@ pub mod history;
 pub mod logging;
 pub mod memory_limit;
 pub mod runtime;
+pub mod stall_timer;
 pub mod store;
 pub mod supervision;
 pub mod trace;

@@ -7,10 +7,10 @@
 use std::fs;
 use std::path::Path;
 
-use lyncpin_proto::config::{Config, Diagnostic};
-use lyncpin_proto::machine::directory::Appearance;
-use lyncpin_proto::machine::phone_book::Contact;
-use lyncpin_proto::machine::user_list::Person;
+use lyncpin_config::{Config, Diagnostic};
+use lyncpin_core::people::phone_book::Contact;
+use lyncpin_core::people::user_index::Appearance;
+use lyncpin_core::people::user_list::Person;
 use rustix::process::{Resource, getrlimit};
 use serde::{Deserialize, Serialize};
 

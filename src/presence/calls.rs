@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use lyncpin_core::session::Session;
 use lyncpin_node::store::changes::Changed;
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_node::store::{Records, part_of};
-use lyncpin_proto::csta::LocalState;
-use lyncpin_proto::id::WATCH_PREFIX;
-use lyncpin_proto::machine::session::Session;
+use lyncpin_protocol::csta::LocalState;
+use lyncpin_protocol::id::WATCH_PREFIX;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 

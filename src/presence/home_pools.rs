@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_proto::config::{Diagnostic, PresencePool};
-use lyncpin_proto::machine::directory::{UserIndex, address_of_record};
+use lyncpin_config::{Diagnostic, PresencePool};
+use lyncpin_core::people::user_index::{UserIndex, address_of_record};
 use tokio::time::Instant;
 use tracing::error;
 

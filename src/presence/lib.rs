@@ -9,12 +9,11 @@
 //!
 //! One node of the pair does the work for all people, see [`working_node`]. When it is lost or drained, another one
 //! continues with the same records. `machine` decides without I/O, and `feature` starts the worker in a node.
-//!
-//! This crate may use `lyncpin-admin` and the crates below it.
 
 #![cfg_attr(not(test), deny(clippy::unwrap_used, clippy::disallowed_methods))]
 
 mod calls;
+pub mod document;
 pub mod feature;
 mod home_pools;
 mod lync_presences;

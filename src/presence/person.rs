@@ -4,12 +4,12 @@ use std::mem::discriminant;
 use std::sync::Arc;
 use std::time::Duration;
 
+use lyncpin_core::people::centre::CentreStatus;
+use lyncpin_core::people::user_index::address_of_record;
 use lyncpin_cti::centre::{CentreAccount, Phone};
 use lyncpin_node::store::kinds::RecordType;
-use lyncpin_node::store::settle::Expected;
+use lyncpin_node::store::resolve::Expected;
 use lyncpin_node::store::{Claims, CommitRefused, RecordBody};
-use lyncpin_proto::machine::centre::CentreStatus;
-use lyncpin_proto::machine::directory::address_of_record;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 

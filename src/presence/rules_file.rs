@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use arc_swap::ArcSwap;
-use lyncpin_proto::config::{
+use lyncpin_config::{
     Diagnostic, Encoding, LastGood, NotText, Presence, SAVE_AS_UTF8, UNREADABLE, decode, decode_with_remarks, files,
 };
 use parking_lot::Mutex;
@@ -197,8 +197,8 @@ impl RulesFile {
 mod tests {
     use std::fs;
 
-    use lyncpin_proto::config::Config;
-    use lyncpin_proto::machine::centre::CentreStatus;
+    use lyncpin_config::Config;
+    use lyncpin_core::people::centre::CentreStatus;
 
     use super::*;
     use crate::machine::rules::Person;

@@ -5,17 +5,17 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use actix::{Actor, ActorContext, ActorFutureExt, Addr, AsyncContext, Context, Handler, SpawnHandle, WrapFuture};
+use lyncpin_core::session::input::FlowId;
 use lyncpin_node::actor::messages::{SessionNotice, StopForSwitchover, StopOutcome};
 use lyncpin_node::actor::node::session_handle::{Inbound, MAILBOX_MAX, SessionMail};
 use lyncpin_node::actor::session::Supervised;
 use lyncpin_node::actor::{record, router};
-use lyncpin_node::store::settle::Expected;
+use lyncpin_node::store::resolve::Expected;
 use lyncpin_node::store::{Claims, CommitRefused, try_catch_up};
 use lyncpin_node::supervision::child::SupervisorCommand;
-use lyncpin_proto::id::{SessionId, Timestamp};
-use lyncpin_proto::machine::input::FlowId;
-use lyncpin_proto::machine::transaction::fingerprint;
-use lyncpin_proto::sip::Message;
+use lyncpin_protocol::id::{SessionId, Timestamp};
+use lyncpin_protocol::sip::Message;
+use lyncpin_protocol::sip::transaction::fingerprint;
 use tracing::{debug, error, info};
 
 use super::Trunk;

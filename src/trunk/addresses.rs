@@ -3,9 +3,9 @@
 use std::io;
 use std::net::{IpAddr, SocketAddr};
 
+use lyncpin_config::TrunkPeer;
+use lyncpin_core::session::effect::NextHop;
 use lyncpin_node::transport::{Connector, Peer, Stream};
-use lyncpin_proto::config::TrunkPeer;
-use lyncpin_proto::machine::effect::NextHop;
 
 /// The peer that has opened a connection: the one that its certificate names, or else the one with the narrowest
 /// network. A peer with TLS may not come without.

@@ -4,13 +4,13 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::time::Duration;
 
+use lyncpin_core::session::input::FlowId;
 use lyncpin_node::actor::{record, router, tasks};
 use lyncpin_node::runtime;
-use lyncpin_node::store::settle::Expected;
+use lyncpin_node::store::resolve::Expected;
 use lyncpin_node::store::{Claims, CommitRefused, try_catch_up};
-use lyncpin_proto::id::SessionId;
-use lyncpin_proto::machine::input::FlowId;
-use lyncpin_proto::sip::Message;
+use lyncpin_protocol::id::SessionId;
+use lyncpin_protocol::sip::Message;
 use tokio::time::{sleep, timeout};
 use tracing::{error, info};
 

@@ -6,11 +6,11 @@ use std::sync::Arc;
 
 use actix::Recipient;
 use bytes::Bytes;
+use lyncpin_core::session::effect::NextHop;
+use lyncpin_core::session::input::FlowId;
 use lyncpin_node::actor::node::flows::{FlowHandle, Flows};
 use lyncpin_node::store::Incarnation;
-use lyncpin_proto::machine::effect::NextHop;
-use lyncpin_proto::machine::input::FlowId;
-use lyncpin_proto::sip::Message;
+use lyncpin_protocol::sip::Message;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 

@@ -5,8 +5,8 @@
 //! If all steps together have found more than one call, none is bound. The journals are replicated, so the phone's
 //! monitor may be at the other node. After a takeover, the new owner binds the call again.
 
-use lyncpin_proto::machine::call_journal::PhoneCall;
-use lyncpin_proto::machine::device::is_same_number;
+use lyncpin_core::call_records::call_journal::PhoneCall;
+use lyncpin_core::numbers::device::is_same_number;
 
 use super::Trunk;
 use super::machine::AnsweredInLync;

@@ -5,10 +5,10 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
+use lyncpin_core::session::input::FlowId;
 use lyncpin_node::actor::{record, router, tasks};
-use lyncpin_proto::id::SessionId;
-use lyncpin_proto::machine::input::FlowId;
-use lyncpin_proto::sip::Message;
+use lyncpin_protocol::id::SessionId;
+use lyncpin_protocol::sip::Message;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 use tracing::info;

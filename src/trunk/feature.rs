@@ -3,18 +3,18 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_admin::feature::tls::{Engines, listen};
-use lyncpin_admin::feature::{Context, Feature, StartError};
-use lyncpin_admin::metrics::Kind::{Counter, Gauge};
-use lyncpin_admin::metrics::list::counted;
-use lyncpin_admin::metrics::{Metric, Sample, Scrape};
-use lyncpin_admin::{ServiceView, TrunkPeerView, TrunkView};
+use lyncpin_config::{Config, LastGood};
+use lyncpin_core::alert::{Alert, AlertKind};
+use lyncpin_http::feature::tls::{Engines, listen};
+use lyncpin_http::feature::{Context, Feature, StartError};
+use lyncpin_http::metrics::Kind::{Counter, Gauge};
+use lyncpin_http::metrics::list::counted;
+use lyncpin_http::metrics::{Metric, Sample, Scrape};
+use lyncpin_http::{ServiceView, TrunkPeerView, TrunkView};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::runtime::spawn_task;
 use lyncpin_node::supervision::spec::ChildSpec;
 use lyncpin_node::transport::{ConnectOptions, Connector, KeptEngine, Listener};
-use lyncpin_proto::alert::{Alert, AlertKind};
-use lyncpin_proto::config::{self, Config, LastGood};
 use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
@@ -30,7 +30,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// The trunk as the rest of the node sees it.
 pub struct Trunk {
     pub calls: Arc<crate::Trunk>,
-    config: Arc<config::Trunk>,
+    config: Arc<lyncpin_config::Trunk>,
     /// Calls that have moved to another node before they were answered. Their answers may arrive here.
     in_set_up: Arc<Mutex<Vec<String>>>,
     /// During a change of mode: the listeners, as they stop accepting.
@@ -161,7 +161,7 @@ impl Trunk {
         let connector = Connector::new(ConnectOptions::default(), endpoint.engines.client());
         let for_pools = Some(connector.clone());
         let options = Options {
-            config: config::Trunk::clone(&config),
+            config: lyncpin_config::Trunk::clone(&config),
             tcp: endpoint.tcp.clone(),
             tls: endpoint.tls.clone(),
             connect: Box::new(move |peer, hop| Box::pin(connect(connector.clone(), peer, hop))),
@@ -226,15 +226,15 @@ impl Trunk {
 fn settings(config: &Config) -> Config {
     let trunk = &config.trunk;
     let names = trunk.peers.iter().filter(|peer| peer.address.secure).map(|peer| &peer.address.host);
-    let sip = config::Sip {
+    let sip = lyncpin_config::Sip {
         fqdn: trunk.fqdn.clone().unwrap_or_else(|| config.sip.fqdn.clone()),
         listen: trunk.listen.clone(),
-        trusted_peers: trunk.peers.iter().flat_map(config::TrunkPeer::sources).collect(),
+        trusted_peers: trunk.peers.iter().flat_map(lyncpin_config::TrunkPeer::sources).collect(),
         peer_names: names.filter_map(|name| name.parse().ok()).collect(),
         balancers: Vec::new(),
         limits: config.sip.limits.clone(),
         tls: trunk.tls(&config.sip.tls),
-        ..config::Sip::default()
+        ..lyncpin_config::Sip::default()
     };
     Config { sip, ..Config::default() }
 }

@@ -8,8 +8,6 @@
 //!
 //! Each call is a supervised actor with a replicated record. The flows, the router, the takeover and the switchover are
 //! those of the sessions, in [`lyncpin_node::actor`].
-//!
-//! This crate may use `lyncpin-admin` and the crates below it.
 
 #![cfg_attr(not(test), deny(clippy::unwrap_used, clippy::disallowed_methods))]
 
@@ -41,13 +39,13 @@ use std::sync::Arc;
 
 use arc_swap::ArcSwap;
 use futures_util::future::BoxFuture;
+use lyncpin_config::TrunkPeer;
+use lyncpin_core::session::effect::NextHop;
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::node::call_service::CallService;
 use lyncpin_node::supervision::dynamic::DynamicSupervisor;
 use lyncpin_node::transport::{Connector, Stream};
-use lyncpin_proto::config::{self, TrunkPeer};
-use lyncpin_proto::id::SessionId;
-use lyncpin_proto::machine::effect::NextHop;
+use lyncpin_protocol::id::SessionId;
 use parking_lot::{Mutex, RwLock};
 use tokio::sync::Notify;
 use tokio::time::Instant;
@@ -66,11 +64,11 @@ pub use self::switchover::{Moved, is_in_set_up};
 use self::upkeep::Probes;
 
 /// Prefix of the keys of calls' records.
-pub(crate) const PREFIX: &str = lyncpin_proto::id::CALL_PREFIX;
+pub(crate) const PREFIX: &str = lyncpin_protocol::id::CALL_PREFIX;
 
 /// The trunk's settings, and its ways out of the node.
 pub struct Options {
-    pub config: config::Trunk,
+    pub config: lyncpin_config::Trunk,
     /// Host and port of our listeners, as peers see them. Empty: there is none.
     pub tcp: String,
     pub tls: String,

@@ -12,13 +12,13 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
+use lyncpin_core::routing::Sequence;
+use lyncpin_core::session::input::FlowId;
 use lyncpin_node::actor::tasks;
 use lyncpin_node::transport::Stream;
 use lyncpin_node::transport::flow::Flow;
-use lyncpin_proto::id::SessionId;
-use lyncpin_proto::machine::input::FlowId;
-use lyncpin_proto::machine::routing::Sequence;
-use lyncpin_proto::sip::{Message, transaction};
+use lyncpin_protocol::id::SessionId;
+use lyncpin_protocol::sip::{Message, transaction};
 use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::Instant;

@@ -7,14 +7,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use lyncpin_core::session::input::FlowId;
 use lyncpin_node::actor::failover::switchover;
 use lyncpin_node::actor::node::call_service::CallService;
 use lyncpin_node::actor::node::flows::FlowHandle;
 use lyncpin_node::actor::peer_request::{Offer, PeerReply, PeerRequest, TrunkRequest};
 use lyncpin_node::actor::router::{self, relay};
 use lyncpin_node::actor::{record, tasks};
-use lyncpin_proto::machine::input::FlowId;
-use lyncpin_proto::sip::Message;
+use lyncpin_protocol::sip::Message;
 
 use super::Trunk;
 use super::machine::{Key, begins_call, key_of};

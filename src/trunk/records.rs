@@ -3,13 +3,13 @@
 use std::borrow::Cow;
 
 use arc_swap::ArcSwap;
-use lyncpin_admin::feature::Context;
+use lyncpin_config::files;
+use lyncpin_config::site::{KeyRing, SettingsFolder};
+use lyncpin_http::feature::Context;
 use lyncpin_node::actor::node::call_service::{CallReader, CallStage};
 use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_node::store::{RecordBody, part_of, rewrite};
-use lyncpin_proto::config::files;
-use lyncpin_proto::config::site::{KeyRing, SettingsFolder};
 use tracing::{error, warn};
 
 use super::Trunk;

@@ -4,13 +4,13 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
+use lyncpin_core::routing::{Input, NotRouted, Sequence};
+use lyncpin_core::session::input::FlowId;
 use lyncpin_node::actor::node::call_service::{CallReader, CallService};
 use lyncpin_node::actor::peer_request::{PeerReply, TrunkRequest};
 use lyncpin_node::actor::{record, router};
-use lyncpin_proto::id::SessionId;
-use lyncpin_proto::machine::input::FlowId;
-use lyncpin_proto::machine::routing::{Input, NotRouted, Sequence};
-use lyncpin_proto::sip::Message;
+use lyncpin_protocol::id::SessionId;
+use lyncpin_protocol::sip::Message;
 use tokio::time::Instant;
 
 use super::Trunk;

@@ -9,16 +9,16 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use lyncpin_config::TrunkPeer;
+use lyncpin_core::session::effect::NextHop;
+use lyncpin_core::session::input::FlowId;
 use lyncpin_node::actor::flow::{self, FlowEnd};
 use lyncpin_node::actor::messages::SessionNotice;
 use lyncpin_node::actor::node::flows::FlowHandle;
 use lyncpin_node::actor::tasks::{self, has_panicked};
 use lyncpin_node::transport::flow::Flow;
 use lyncpin_node::transport::{Accepted, Stream};
-use lyncpin_proto::config::TrunkPeer;
-use lyncpin_proto::machine::effect::NextHop;
-use lyncpin_proto::machine::input::FlowId;
-use lyncpin_proto::sip::Message;
+use lyncpin_protocol::sip::Message;
 use tokio::time::{sleep, timeout};
 use tracing::{debug, warn};
 

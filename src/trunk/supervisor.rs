@@ -9,7 +9,7 @@ use lyncpin_node::actor::{record, tasks};
 use lyncpin_node::supervision::child::{Starter, StopSignal};
 use lyncpin_node::supervision::dynamic::{DynamicEvent, DynamicSupervisor, NotStarted, Plan};
 use lyncpin_node::supervision::supervisor::Ended;
-use lyncpin_proto::id::SessionId;
+use lyncpin_protocol::id::SessionId;
 use tokio::time::timeout;
 use tracing::{error, warn};
 

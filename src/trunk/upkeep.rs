@@ -6,13 +6,12 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
+use lyncpin_core::session::input::FlowId;
 use lyncpin_node::actor::messages::SessionNotice;
 use lyncpin_node::actor::tasks;
 use lyncpin_node::store::{Notice, Watched};
 use lyncpin_node::transport::chain;
-use lyncpin_proto::config;
-use lyncpin_proto::machine::input::FlowId;
-use lyncpin_proto::sip::Message;
+use lyncpin_protocol::sip::Message;
 use tokio::time::{Instant, MissedTickBehavior, interval};
 use tracing::{debug, error, info, warn};
 
@@ -153,7 +152,7 @@ pub(super) struct Probes {
 }
 
 impl Probes {
-    pub fn new(trunk: &config::Trunk) -> Self {
+    pub fn new(trunk: &lyncpin_config::Trunk) -> Self {
         let peer = || Peer { next: Instant::now(), open: None, error: None, is_unreachable: false };
         let peers = trunk.peers.iter().map(|configured| (configured.name.clone(), peer())).collect();
         let interval = (trunk.options_s > 0).then(|| Duration::from_secs(u64::from(trunk.options_s)));

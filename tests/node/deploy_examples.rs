@@ -6,8 +6,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
+use lyncpin_core::dialog::refusal::Refusal;
 use lyncpin_node::transport::Refused;
-use lyncpin_proto::machine::refusal::Refusal;
 
 use crate::support::node::write_certificates;
 use crate::support::programs::{Program, require};

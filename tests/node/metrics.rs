@@ -9,10 +9,10 @@ use std::sync::OnceLock;
 use std::time::Duration;
 
 use lyncpin::gateway::api::{API, metric_names};
-use lyncpin_admin::AdminServer;
+use lyncpin_config::Admin;
+use lyncpin_http::AdminServer;
 use lyncpin_lab::pbx::Request;
 use lyncpin_node::client::{FrontEnd, FrontEndOptions, Phase, UserOptions};
-use lyncpin_proto::config::Admin;
 
 use crate::support::gateway::{Lab, Plan, line};
 use crate::support::http;

@@ -9,7 +9,7 @@ use std::sync::OnceLock;
 use std::time::Duration;
 
 use lyncpin::gateway::api::API;
-use lyncpin_admin::AdminServer;
+use lyncpin_http::AdminServer;
 use lyncpin_node::client::Phase;
 use lyncpin_node::trace::{Capture, Direction, Line, LineKind};
 

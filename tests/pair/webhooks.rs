@@ -120,7 +120,7 @@ fn the_sites_proxy_is_used_unless_a_section_has_its_own_or_its_host_is_excepted(
         receiver("inside", "crm.contoso.com", ""),
         receiver("here", "127.0.0.1", ""),
     ];
-    let config = lyncpin_proto::config::examine(&text.concat()).config;
+    let config = lyncpin_config::examine(&text.concat()).config;
     let keys = [config.mail.proxy_keys(), config.teams.proxy_keys(), config.sign_on.proxy_keys()];
     let keys = keys.into_iter().chain(config.webhooks.receivers.iter().map(|receiver| receiver.proxy_keys()));
     let used = keys.map(|keys| keys.proxy().map(|proxy| format!("{} {}", proxy.url.host(), proxy.login.is_some())));

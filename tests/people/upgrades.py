@@ -1,4 +1,4 @@
-"""An upgrade from LYNCPIN to LYNCPIN_NEXT, and a rollback. The forms of earlier releases are tested in src/site/migration."""
+"""An upgrade from LYNCPIN to LYNCPIN_NEXT, and a rollback. The forms of earlier releases are tested in src/people/migration."""
 
 import os
 from pathlib import Path

@@ -7,14 +7,14 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use lyncpin::gateway::{Gateway, Options};
-use lyncpin_admin::Backend;
+use lyncpin_config::{Config, Lines, check};
+use lyncpin_http::Backend;
 use lyncpin_lab::accounts::{account, line_of, users_csv};
 use lyncpin_lab::pbx::{CallSeen, Entry, PbxLab, Reply, Request};
 use lyncpin_node::client::{Call, FrontEnd, RccUser};
-use lyncpin_proto::config::{Config, Lines, check};
-use lyncpin_proto::csta::LocalState;
-use lyncpin_users::feature::Users;
-use lyncpin_users::files::UsersFileWatch;
+use lyncpin_people::files::UsersFileWatch;
+use lyncpin_people::user_list::feature::Users;
+use lyncpin_protocol::csta::LocalState;
 
 use super::pbx;
 pub use super::pbx::FIRST;

@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use lyncpin_proto::config::Admin;
+use lyncpin_config::Admin;
 use serde_json::Value;
 use ureq::Agent;
 use ureq::http::{self, HeaderMap, header};

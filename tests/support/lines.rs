@@ -10,8 +10,8 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use lyncpin_node::client::{Direction, FlowId, FrontEnd, FrontEndOptions, RccUser, Tap, UserOptions};
-use lyncpin_proto::sip::Message;
-use lyncpin_proto::sip::stream::{Frame, Framer, Limits};
+use lyncpin_protocol::sip::Message;
+use lyncpin_protocol::sip::stream::{Frame, Framer, Limits};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;

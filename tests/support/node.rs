@@ -5,7 +5,7 @@ use std::net::{SocketAddr, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
 
-use lyncpin_admin::LinkView;
+use lyncpin_http::LinkView;
 use lyncpin_lab::process::free_address;
 use lyncpin_node::client::FrontEnd;
 use serde_json::Value;

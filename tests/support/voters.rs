@@ -10,7 +10,7 @@ use lyncpin_lab::pbx_control::PbxControl;
 use lyncpin_lab::process::Process;
 use lyncpin_lab::views::{by_phone, difference};
 use lyncpin_node::client::RccUser;
-use lyncpin_proto::csta::Service;
+use lyncpin_protocol::csta::Service;
 use tempfile::TempDir;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpStream;

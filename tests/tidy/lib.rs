@@ -29,7 +29,7 @@ const IMPURE: &[&str] = &[
     "fs",
 ];
 /// Besides these, each module that is named `machine`.
-const PURE: &[&str] = &["src/proto/sip/", "src/proto/csta/", "src/proto/lync_presence/", "src/proto/id.rs"];
+const PURE: &[&str] = &["src/protocol/", "src/core/", "src/presence/document/"];
 
 fn fail_if_any(description: &str, found: &[String]) {
     assert!(found.is_empty(), "{description}:\n  {}\n", found.join("\n  "));
@@ -62,16 +62,15 @@ fn decisions_use_no_clock_randomness_io_or_log() {
 #[test]
 fn features_read_files_only_with_a_time_limit() {
     let features = [
-        "src/admin/",
+        "src/http/",
         "src/integrations/",
         "src/presence/",
         "src/trunk/",
-        "src/users/",
+        "src/people/",
         "src/cti/icws/",
         "src/node/transport/",
-        "src/site/settings/",
-        "src/site/sign_on/",
-        "src/site/phone_page/",
+        "src/ops/settings/",
+        "src/phone-page/",
     ];
     let direct = ["fs::read(", "fs::read_to_string(", "fs::metadata(", "fs::File", " File::open("];
     let mut found = Vec::new();
@@ -104,7 +103,8 @@ fn supervision_is_independent_of_the_product() {
         let code =
             source.code.replace("crate::supervision", "").replace("crate::runtime", "").replace("pub(crate)", "");
         let is_foreign = |word: &str| {
-            ["crate", "lyncpin_proto", "lyncpin_cti"].contains(&word) || word.to_ascii_lowercase().contains("session")
+            ["crate", "lyncpin_protocol", "lyncpin_config", "lyncpin_core", "lyncpin_cti"].contains(&word)
+                || word.to_ascii_lowercase().contains("session")
         };
         found.extend(
             words(&code)

@@ -9,6 +9,8 @@ mod damage;
 mod dialog;
 mod durable;
 mod events;
+#[cfg(test)]
+pub(crate) mod golden;
 mod handover;
 pub(crate) mod intruders;
 mod linear;
@@ -18,7 +20,7 @@ mod notices;
 pub(crate) mod page;
 mod planned_moves;
 pub(crate) mod presence;
-mod questions;
+mod queries;
 mod recovery;
 mod repeats;
 mod servers;
@@ -28,9 +30,6 @@ pub(crate) mod trunk;
 mod unchanged;
 mod verdict;
 pub(crate) mod watched;
-
-#[cfg(test)]
-pub(crate) mod golden;
 
 pub(crate) use recovery::{EXAMPLE_BALANCER, PAIR_ADDRESS};
 pub use recovery::{Recovery, recoveries};

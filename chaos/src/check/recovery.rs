@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use lyncpin_cluster::backoff::Backoff;
-use lyncpin_proto::config::Cti;
+use lyncpin_config::Cti;
 use serde::{Deserialize, Serialize};
 
 use super::{Breach, Checked, slow_disks, stalled_us};

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Breach, Checked, questions};
+use super::{Breach, Checked, queries};
 use crate::history::{EntryKind, History};
 
 #[derive(Default)]
@@ -45,7 +45,7 @@ pub fn check(history: &History) -> Checked {
         }
     }
     let repeated = requests.iter().filter(|(_, request)| request.flows.len() > 1);
-    let (mut observed, mut breaches) = questions::check(history);
+    let (mut observed, mut breaches) = queries::check(history);
     for ((call_id, cseq, method), request) in repeated {
         observed += 1;
         let final_ones = request.answers.iter().filter(|(_, status, _)| !MEANWHILE.contains(status));

@@ -8,9 +8,9 @@ use anyhow::Result;
 use lyncpin_lab::pair::{Addresses, WITNESS};
 
 use crate::live::network::{CLIENTS, PAIR, namespace, node};
-use crate::live::pair_address::{self, Agents};
 use crate::live::process::Product;
 use crate::live::shell::run;
+use crate::live::virtual_ip::{self, Agents};
 
 pub const SIP_PORT: u16 = 5061;
 const CLUSTER_PORT: u16 = 7400;
@@ -53,7 +53,7 @@ impl Machines {
             run(&format!("ip -n {name} address add {}/24 dev eth0", node(id)))?;
         }
         run("ip neighbour flush dev wire")?;
-        pair_address::configure(folder)?;
+        virtual_ip::configure(folder)?;
         let product = Product { program: program.to_owned(), arguments: Vec::new(), environment: Vec::new() };
         machines.agents = Some(Agents::start(&folder.canonicalize()?, &product)?);
         Ok(machines)

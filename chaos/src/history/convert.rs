@@ -2,7 +2,7 @@
 //! runs use the same code.
 
 use lyncpin_node::client::{self, OperationResult};
-use lyncpin_proto::csta::{EventBody, MonitorObject, Service};
+use lyncpin_protocol::csta::{EventBody, MonitorObject, Service};
 
 use super::{Done, Entry, EntryKind, Operation, PbxRequest};
 

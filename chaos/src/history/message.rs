@@ -1,8 +1,8 @@
 //! A message of a dialog, as a client sent or received it.
 
 use lyncpin_node::client::{self, Direction};
-use lyncpin_proto::csta::{Outcome, Payload, decode};
-use lyncpin_proto::sip;
+use lyncpin_protocol::csta::{Outcome, Payload, decode};
+use lyncpin_protocol::sip;
 use serde::{Deserialize, Serialize};
 
 use super::{DIGEST_START, digest};

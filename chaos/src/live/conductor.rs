@@ -22,7 +22,7 @@ use super::{LiveError, alone, observer, shell, upgrade, watched};
 use crate::fault::Kind;
 use crate::history::{Bounds, DIGEST_START, EntryKind, OPERATOR, Phase, Run, digest};
 use crate::random::Rng;
-use crate::verdict::{PRODUCT, RunResult, judge};
+use crate::run_result::{PRODUCT, RunResult, judge};
 
 const TICK: Duration = Duration::from_millis(10);
 const AGREE_WITHIN: Duration = Duration::from_secs(20);

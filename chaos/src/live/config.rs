@@ -12,7 +12,7 @@ use lyncpin_lab::workload::Mix;
 use rcgen::{BasicConstraints, CertificateParams, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair, date_time_ymd};
 
 use super::network::PAIR;
-use super::{LiveError, name_servers, page, pair_address, presence, watched};
+use super::{LiveError, name_servers, page, presence, virtual_ip, watched};
 
 /// The first user's extension and device.
 pub const FIRST: usize = 10_001;
@@ -125,7 +125,7 @@ pub fn write(folder: &Path, users: usize, addresses: &Addresses) -> Result<(), L
     }
     pair::configure(folder, &listeners, &settings)?;
     if addresses.has_address {
-        pair_address::configure(folder)?;
+        virtual_ip::configure(folder)?;
     }
     Ok((1..=VOTERS).try_for_each(|node| fs::create_dir_all(data_dir(folder, node)))?)
 }

@@ -12,7 +12,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use clap::Args;
-use lyncpin_admin::{ClusterView, SeenNode, SessionView};
+use lyncpin_http::{ClusterView, SeenNode, SessionView};
 use lyncpin_lab::views::PhoneCalls;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
@@ -357,7 +357,7 @@ pub fn in_api(looks: &BTreeMap<u32, Look>, node: u32) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use lyncpin_proto::csta::LocalState;
+    use lyncpin_protocol::csta::LocalState;
 
     use super::*;
 

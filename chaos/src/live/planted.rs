@@ -12,7 +12,7 @@ use serde_json::json;
 
 use super::options::Live;
 use super::site::Site;
-use crate::verdict::RunResult;
+use crate::run_result::RunResult;
 
 /// Number of attempts. Whether a bug has an effect depends on the moment of the fault.
 const SEEDS: u64 = 4;

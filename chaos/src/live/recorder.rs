@@ -6,7 +6,7 @@ use std::time::{Instant, SystemTime, UNIX_EPOCH};
 
 use lyncpin_lab::workload::Results;
 use lyncpin_node::client::{self, Direction, FlowId, RccUser, Tap};
-use lyncpin_proto::sip::Message as SipMessage;
+use lyncpin_protocol::sip::Message as SipMessage;
 use parking_lot::Mutex;
 
 pub use crate::history::convert::device_of;

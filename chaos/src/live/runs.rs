@@ -10,7 +10,7 @@ use super::options::{Live, name_of};
 use super::plan::SCENARIOS;
 use super::shell;
 use super::site::Site;
-use crate::verdict::RunResult;
+use crate::run_result::RunResult;
 
 /// Carries out the command line.
 pub fn run(live: &Live) -> ExitCode {

@@ -21,11 +21,11 @@ use super::disk::{Disk, ImageStore};
 use super::network::{self, Network};
 use super::observer::Observers;
 use super::page::{self, PageLab};
-use super::pair_address::{self, Agents};
 use super::pbx_history::PbxHistory;
 use super::presence::PresenceLab;
 use super::process::{Process, Products, Version, Voter, ended_how};
 use super::recorder::Recorder;
+use super::virtual_ip::{self, Agents};
 use super::watched::{self, WatchedLab};
 use super::{LiveError, browser, name_servers, preload, shell};
 use crate::history::{EntryKind, ProcessChange};
@@ -246,7 +246,7 @@ impl Site {
         }
         site.until_both_serve().await?;
         if has_address {
-            pair_address::until_it_answers(front).await?;
+            virtual_ip::until_it_answers(front).await?;
         }
         if has_network {
             site.observers = Some(Observers::start(&[1, 2], pair::token_file(&site.folder))?);

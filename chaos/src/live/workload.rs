@@ -8,7 +8,7 @@ use std::time::Duration;
 use lyncpin_lab::pbx_control::PbxControl;
 use lyncpin_lab::workload::{self, Mix};
 use lyncpin_node::client::RccUser;
-use lyncpin_proto::csta::Service;
+use lyncpin_protocol::csta::Service;
 use tokio::task::JoinSet;
 
 use super::alone;

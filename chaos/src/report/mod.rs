@@ -5,7 +5,7 @@ mod page;
 mod timeline;
 
 use crate::history::History;
-use crate::verdict::RunResult;
+use crate::run_result::RunResult;
 
 /// The whole page, without external files.
 pub(crate) fn html(history: &History, result: &RunResult) -> String {
@@ -22,7 +22,7 @@ mod tests {
     use super::*;
     use crate::check::golden::Golden;
     use crate::history::Phase;
-    use crate::verdict::judge;
+    use crate::run_result::judge;
 
     #[test]
     fn a_page_names_the_fault_the_broken_promise_and_the_command() {

@@ -5,7 +5,7 @@ use std::fmt::Write;
 use super::{escaped, timeline};
 use crate::check::{Breach, Finding};
 use crate::history::{Done, Entry, EntryKind, FaultChange, History};
-use crate::verdict::{Outcome, RunResult};
+use crate::run_result::{Outcome, RunResult};
 
 /// Entries shown before and after the first breach.
 const AROUND: usize = 25;

@@ -5,7 +5,7 @@ use std::fmt::Write;
 use super::bins::{BINS, Lanes, Span};
 use super::escaped;
 use crate::history::{History, Phase};
-use crate::verdict::RunResult;
+use crate::run_result::RunResult;
 
 const LEFT: f64 = 200.0;
 const WIDTH: f64 = 1120.0;

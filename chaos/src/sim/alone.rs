@@ -5,13 +5,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use lyncpin_cluster::replica::Replica;
+use lyncpin_core::failover::alone::{LAST_RESORT, Mode};
+use lyncpin_core::session::Session;
 use lyncpin_node::actor::alone::Modes;
 use lyncpin_node::actor::failover::takeover::Stopped;
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::record;
 use lyncpin_node::store::{Change, Claims, Command, CommitRefused, LocalVoter, Records, Reply};
-use lyncpin_proto::machine::alone::{LAST_RESORT, Mode};
-use lyncpin_proto::machine::session::Session;
 use lyncpin_trunk::records::CALL_READER;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, duplex};
 use tokio::task::LocalSet;

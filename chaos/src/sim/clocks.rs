@@ -10,7 +10,7 @@ use std::rc::Rc;
 use lyncpin_node::clock::Clock;
 use lyncpin_node::store::Records;
 use lyncpin_node::store::pair_clock::{Compared, PairClock};
-use lyncpin_proto::id::Timestamp;
+use lyncpin_protocol::id::Timestamp;
 use tokio::time::Instant;
 
 use super::net::Net;

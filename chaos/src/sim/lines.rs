@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use lyncpin_cluster::{Change, Claims, Command, FencedStore};
-use lyncpin_proto::csta::Service;
+use lyncpin_protocol::csta::Service;
 use tokio::time::{sleep, timeout};
 
 use super::net::{Conditions, LineSpeed};

@@ -9,17 +9,17 @@ use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 
 use actix::Actor;
+use lyncpin_config::Cti;
+use lyncpin_core::link::{InvokeId, LinkRequest, Received};
+use lyncpin_core::session::Session;
 use lyncpin_cti::{
     BoxedStream, Connecting, CtiAddress, Driver, EncodeError, IsAmbiguous, LinkBroken, Output, PartyOrigins,
 };
 use lyncpin_node::actor::link::LinkActor;
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::record;
-use lyncpin_proto::config::Cti;
-use lyncpin_proto::csta::Service;
-use lyncpin_proto::id::{SessionId, Timestamp};
-use lyncpin_proto::machine::link::{InvokeId, LinkRequest, Received};
-use lyncpin_proto::machine::session::Session;
+use lyncpin_protocol::csta::Service;
+use lyncpin_protocol::id::{SessionId, Timestamp};
 use parking_lot::{Mutex, MutexGuard};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 

@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::Duration;
 
+use lyncpin_core::session::Session;
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::record;
-use lyncpin_proto::id::SessionId;
-use lyncpin_proto::machine::session::Session;
+use lyncpin_protocol::id::SessionId;
 use tokio::time::sleep;
 
 use super::plan::DATA;

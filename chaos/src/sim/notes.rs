@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use lyncpin_node::client::{self, Direction, FlowId, Tap};
-use lyncpin_proto::sip;
+use lyncpin_protocol::sip;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::time::Instant;
 

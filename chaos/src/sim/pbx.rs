@@ -7,10 +7,9 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_lab::pbx::RequestLimit;
-use lyncpin_lab::pbx::{Due, Model, ModelOptions};
-use lyncpin_proto::csta::{DeviceRef, Event, EventBody, Failure, LocalState, MonitorObject, Outcome, Service};
-use lyncpin_proto::machine::link::{InvokeId, LinkRequest, Received, SystemStatus};
+use lyncpin_core::link::{InvokeId, LinkRequest, Received, SystemStatus};
+use lyncpin_lab::pbx::{Due, Model, ModelOptions, RequestLimit};
+use lyncpin_protocol::csta::{DeviceRef, Event, EventBody, Failure, LocalState, MonitorObject, Outcome, Service};
 use serde::{Deserialize, Serialize};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, sleep, sleep_until};

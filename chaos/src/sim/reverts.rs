@@ -3,7 +3,7 @@
 use std::rc::Rc;
 use std::time::Duration;
 
-use lyncpin_cluster::standings::ExclusionReason;
+use lyncpin_cluster::voter_states::ExclusionReason;
 use openraft::async_runtime::WatchReceiver;
 use tokio::time::sleep;
 

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::time::Duration;
 
+use lyncpin_core::session::Session;
 use lyncpin_node::actor::record;
-use lyncpin_proto::machine::session::Session;
 use tokio::time::sleep;
 
 use super::capacity::REQUESTS_PER_PHONE;

@@ -9,12 +9,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::{BoxFuture, join_all};
+use lyncpin_config::TrunkSide;
 use lyncpin_lab::trunk::{Answering, PeerOptions, Sides, TrunkPeer};
 use lyncpin_lab::workload::Shift;
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::supervision::child::StopSignal;
 use lyncpin_node::transport::{Accepted, Peer};
-use lyncpin_proto::config::{self, TrunkSide};
 use lyncpin_trunk::{Options, Trunk};
 use tokio::io::{DuplexStream, duplex, split};
 use tokio::sync::{mpsc, oneshot};
@@ -119,11 +119,11 @@ impl Trunks {
     pub fn start(&self, machine: u64, node: &Arc<Node>, stop: StopSignal) {
         let peer = |(at, (side, name)): (usize, (TrunkSide, &str))| {
             let address = format!("tcp://{}", peer_address(at)).parse().expect("it is an address");
-            config::TrunkPeer { name: name.to_owned(), side, address, ..config::TrunkPeer::default() }
+            lyncpin_config::TrunkPeer { name: name.to_owned(), side, address, ..lyncpin_config::TrunkPeer::default() }
         };
         let (peers, world) = (SIDES.into_iter().enumerate().map(peer).collect(), self.wanted.clone());
         let options = Options {
-            config: config::Trunk { peers, ..config::Trunk::default() },
+            config: lyncpin_config::Trunk { peers, ..lyncpin_config::Trunk::default() },
             tcp: "gw.contoso.com:5066".to_owned(),
             tls: String::new(),
             connect: Box::new(move |peer, _| {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use lyncpin_node::client::{FLOWS_MAX, FrontEnd, FrontEndOptions, RccUser, Spread, Unanswered, UserOptions};
-use lyncpin_proto::csta::{ConnectionId, LocalState, Service};
+use lyncpin_protocol::csta::{ConnectionId, LocalState, Service};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, DuplexStream, duplex, split};
 use tokio::sync::mpsc;
 use tokio::task::spawn_local;

@@ -9,13 +9,13 @@ use std::path::{Path, PathBuf};
 use serde::{Deserialize, Serialize};
 
 use super::Node;
+use crate::backup;
 use crate::log::identity::Identity;
 use crate::log::store_folder::{self, LOST_BACKUP};
 use crate::membership::node_number;
 use crate::raft::Voter;
-use crate::recover::RecoverError;
-use crate::standings::{Exclusion, ExclusionReason};
-use crate::{backup, recover};
+use crate::recover::{self, RecoverError};
+use crate::voter_states::{Exclusion, ExclusionReason};
 
 const EXCLUDED: &str = "excluded.json";
 /// The beginnings of the names of folders that hold a former store.

@@ -26,8 +26,8 @@ use crate::membership::node_number;
 use crate::raft::{APPEND_TIMEOUT, Snapshot, Types, Vote, Voter};
 use crate::replica::{PROPOSAL_MS, Peers, Proposed};
 use crate::snapshot::SnapshotTransfer;
-use crate::standings::{COMPARE_TIMEOUT, VoterState};
 use crate::store::CommitError;
+use crate::voter_states::{COMPARE_TIMEOUT, VoterState};
 use crate::wire::{self, AppendAnswer, Hello, Kind, StopNotice};
 
 const CHUNK_MS: u64 = 10_000;

@@ -1,5 +1,5 @@
 //! Compares this voter's history with those of the others, and keeps a foreign history out of its log.
-//! [`crate::standings`] has the decisions.
+//! [`crate::voter_states`] has the decisions.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -20,7 +20,7 @@ use crate::mutant::{Mutant, mutant};
 use crate::raft::{Types, Vote};
 use crate::runtime::polls;
 use crate::snapshot::SnapshotTransfer;
-use crate::standings::{Exclusion, ExclusionReason, PeerFault, VoterState};
+use crate::voter_states::{Exclusion, ExclusionReason, PeerFault, VoterState};
 
 const COMPARE_INTERVAL: Duration = Duration::from_millis(250);
 

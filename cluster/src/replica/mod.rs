@@ -37,8 +37,8 @@ use crate::records::Records;
 use crate::replication::Replication;
 use crate::runtime;
 use crate::snapshot::{SnapshotStore, SnapshotTransfer};
-use crate::standings::{VoterState, VoterStates};
 use crate::store::{CommitError, FencedStore, Member, Pending, Watch};
+use crate::voter_states::{VoterState, VoterStates};
 
 /// Commands of this node in progress at once; beyond that the caller gets `Full`.
 pub(crate) const PROPOSALS_MAX: usize = 8_192;

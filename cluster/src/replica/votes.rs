@@ -27,7 +27,7 @@ use super::Replica;
 use crate::log::{FoundVote, Log, NO_CANDIDATE};
 use crate::raft::{LogId, Timers, Types, Vote};
 use crate::runtime;
-use crate::standings::VoterStates;
+use crate::voter_states::VoterStates;
 
 /// A starting voter waits this many leases for the others' votes. It must connect to them first.
 const RECOVERY_LEASES: u32 = 3;

@@ -31,7 +31,7 @@ use crate::log::{LogProgress, NO_CANDIDATE};
 use crate::membership::node_number;
 use crate::mutant::{Mutant, mutant};
 use crate::raft::{LogId, Types, Vote, Voter};
-use crate::standings::VoterStates;
+use crate::voter_states::VoterStates;
 
 /// A network whose appends go through a [`Pipeline`].
 pub(crate) struct Replication<N> {

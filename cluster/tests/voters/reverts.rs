@@ -7,7 +7,7 @@ use std::path::Path;
 use lyncpin_cluster::membership::node_number;
 use lyncpin_cluster::raft::{Timers, Voter};
 use lyncpin_cluster::replica::{Peers, Proposed};
-use lyncpin_cluster::standings::{ExclusionReason, PeerFault};
+use lyncpin_cluster::voter_states::{ExclusionReason, PeerFault};
 use lyncpin_cluster::{Command, FencedStore, SITE, backup};
 use openraft::async_runtime::WatchReceiver;
 use tempfile::TempDir;

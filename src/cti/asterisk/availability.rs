@@ -7,8 +7,8 @@
 //!
 //! A stored contact that does not respond is a [silent phone](super::silent_phones).
 
-use lyncpin_proto::alert::{Alert, AlertKind};
-use lyncpin_proto::id::Timestamp;
+use lyncpin_core::alert::{Alert, AlertKind};
+use lyncpin_protocol::id::Timestamp;
 
 use super::block::{Action, Block};
 use super::watch::UNANSWERED;

@@ -3,8 +3,8 @@
 //! Only channels that the gateway has opened enter this context. A reload of the dial plan deletes it, so each
 //! extension is written before each use.
 
-use lyncpin_proto::alert::{Alert, AlertKind};
-use lyncpin_proto::id::Timestamp;
+use lyncpin_core::alert::{Alert, AlertKind};
+use lyncpin_protocol::id::Timestamp;
 
 use super::Output;
 use super::actions::read;

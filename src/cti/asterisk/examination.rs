@@ -4,9 +4,9 @@
 
 use std::collections::BTreeSet;
 
-use lyncpin_proto::config::SideEffect;
-use lyncpin_proto::csta::{MonitorObject, Service};
-use lyncpin_proto::id::Timestamp;
+use lyncpin_config::SideEffect;
+use lyncpin_protocol::csta::{MonitorObject, Service};
+use lyncpin_protocol::id::Timestamp;
 use tokio::sync::mpsc;
 
 use super::Output;

@@ -7,8 +7,8 @@
 //! The hold channel `Local;1` replaces the phone's channel, and counts as a channel of the device. So the client shows the same
 //! call on hold, and transfers and conferences need no special case. A new call to the phone replaces the hold channel again.
 
-use lyncpin_proto::csta::DeviceRef;
-use lyncpin_proto::machine::party::unmarked;
+use lyncpin_core::numbers::party::unmarked;
+use lyncpin_protocol::csta::DeviceRef;
 
 use super::block::Action;
 use super::channel::{Channel, Stage};

@@ -5,8 +5,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use lyncpin_proto::csta::ConnectionId;
-use lyncpin_proto::id::Timestamp;
+use lyncpin_protocol::csta::ConnectionId;
+use lyncpin_protocol::id::Timestamp;
 
 use super::channel::{Channel, ChannelId, Stage};
 use super::channels::Channels;

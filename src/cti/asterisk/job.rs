@@ -5,9 +5,9 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use lyncpin_proto::csta::{ConnectionId, Failure, Outcome, Service};
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::link::InvokeId;
+use lyncpin_core::link::InvokeId;
+use lyncpin_protocol::csta::{ConnectionId, Failure, Outcome, Service};
+use lyncpin_protocol::id::Timestamp;
 
 use super::Output;
 use super::block::Action;

@@ -1,7 +1,7 @@
 //! Executes services step by step.
 
-use lyncpin_proto::csta::{Event, Failure, Outcome, Service};
-use lyncpin_proto::id::Timestamp;
+use lyncpin_protocol::csta::{Event, Failure, Outcome, Service};
+use lyncpin_protocol::id::Timestamp;
 
 use super::actions::{ANSWERS, read};
 use super::availability::SHUTTING_DOWN;

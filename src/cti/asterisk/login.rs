@@ -5,9 +5,9 @@
 
 use std::collections::BTreeSet;
 
-use lyncpin_proto::config::Secret;
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::link::LoginRefusal;
+use lyncpin_config::Secret;
+use lyncpin_core::link::LoginRefusal;
+use lyncpin_protocol::id::Timestamp;
 use md5::{Digest, Md5};
 
 use super::actions::{NO_MODULE, check_module};

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::link::Unreadable;
+use lyncpin_core::link::Unreadable;
+use lyncpin_protocol::id::Timestamp;
 
 use super::actions::{NORMAL_CLEARING, read_on};
 use super::block::Block;

@@ -47,12 +47,12 @@ mod whole_calls;
 
 use std::collections::BTreeMap;
 
-use lyncpin_proto::alert::Alert;
-use lyncpin_proto::config::{Cti, Secret, TalkEvents};
-use lyncpin_proto::csta::{FORWARDING_TYPES, Failure, Outcome, Service};
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::link::{InvokeId, LinkRequest, Received, SystemStatus};
-use lyncpin_proto::machine::whole_call::CallNews;
+use lyncpin_config::{Cti, Secret, TalkEvents};
+use lyncpin_core::alert::Alert;
+use lyncpin_core::call_records::whole_call::CallNews;
+use lyncpin_core::link::{InvokeId, LinkRequest, Received, SystemStatus};
+use lyncpin_protocol::csta::{FORWARDING_TYPES, Failure, Outcome, Service};
+use lyncpin_protocol::id::Timestamp;
 use tokio::sync::mpsc;
 
 use self::actions::read_on;

@@ -1,6 +1,6 @@
 //! The channels that the gateway opens. Their ids state their purpose, so every node recognises them.
 
-use lyncpin_proto::machine::transaction::fingerprint;
+use lyncpin_protocol::sip::transaction::fingerprint;
 
 const CALL: &str = "lyncpin-";
 const REPLACEMENT: &str = "lyncpin-for-";

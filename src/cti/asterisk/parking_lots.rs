@@ -3,7 +3,7 @@
 
 use std::ops::RangeInclusive;
 
-use lyncpin_proto::csta::Service;
+use lyncpin_protocol::csta::Service;
 
 use super::Output;
 use super::block::{Action, Block};

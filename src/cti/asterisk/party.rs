@@ -8,9 +8,9 @@
 //! | one that has come during the call, past the dial plan | renamed |
 //! | the caller ID of another program's `Originate` | unknown, until Asterisk dials |
 
-use lyncpin_proto::csta::{ConnectionId, DeviceRef};
-use lyncpin_proto::machine::dial_plan::Origin;
-use lyncpin_proto::machine::party::{Party, unmarked};
+use lyncpin_core::numbers::dial_plan::Origin;
+use lyncpin_core::numbers::party::{Party, unmarked};
+use lyncpin_protocol::csta::{ConnectionId, DeviceRef};
 
 use super::channel::{Channel, Presentation};
 use super::channels::Channels;

@@ -3,10 +3,10 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::phone_book::NamedPhone;
-use lyncpin_proto::machine::transaction::fingerprint;
-use lyncpin_proto::machine::user_list::PERSON_CHARS_MAX;
+use lyncpin_core::people::phone_book::NamedPhone;
+use lyncpin_core::people::user_list::PERSON_CHARS_MAX;
+use lyncpin_protocol::id::Timestamp;
+use lyncpin_protocol::sip::transaction::fingerprint;
 
 use super::actions::read_database;
 use super::block::Action;

@@ -1,7 +1,7 @@
 //! Why the driver refuses a service: the failure for the client, and what the administrator can do about it.
 
-use lyncpin_proto::config::{Cti, PhoneSystem, SideEffect};
-use lyncpin_proto::csta::Failure;
+use lyncpin_config::{Cti, PhoneSystem, SideEffect};
+use lyncpin_protocol::csta::Failure;
 
 use super::availability::SHUTTING_DOWN;
 

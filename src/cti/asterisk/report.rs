@@ -1,17 +1,17 @@
 //! The events that lead from the calls last reported for a device to its present calls.
 //!
 //! This file adds the facts that only Asterisk provides: why a call ended, and who joined whom. All other
-//! events come from [`reconcile`](lyncpin_proto::machine::reconcile), so the client always ends with the present
+//! events come from [`reconcile`](lyncpin_core::session::reconcile), so the client always ends with the present
 //! calls.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use lyncpin_proto::csta::{ConnectionId, ConnectionListItem, DeviceRef, EventBody, LocalState, RedirectionRef};
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::call::Calls;
-use lyncpin_proto::machine::dial_plan::Origin;
-use lyncpin_proto::machine::reconcile::reconcile;
+use lyncpin_core::numbers::dial_plan::Origin;
+use lyncpin_core::session::call::Calls;
+use lyncpin_core::session::reconcile::reconcile;
+use lyncpin_protocol::csta::{ConnectionId, ConnectionListItem, DeviceRef, EventBody, LocalState, RedirectionRef};
+use lyncpin_protocol::id::Timestamp;
 
 use super::channel::Channel;
 use super::channels::{Channels, End};

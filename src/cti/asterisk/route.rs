@@ -5,8 +5,8 @@
 
 use std::sync::Arc;
 
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::dial_plan::Origin;
+use lyncpin_core::numbers::dial_plan::Origin;
+use lyncpin_protocol::id::Timestamp;
 
 /// An application that may run before or after the answer counts as an answer after this time.
 const UNCLEAR_MS: u64 = 4_000;

@@ -6,10 +6,10 @@
 
 use std::collections::BTreeMap;
 
-use lyncpin_proto::config::AstDb;
-use lyncpin_proto::csta::{Outcome, Service};
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::link::InvokeId;
+use lyncpin_config::AstDb;
+use lyncpin_core::link::InvokeId;
+use lyncpin_protocol::csta::{Outcome, Service};
+use lyncpin_protocol::id::Timestamp;
 
 use super::AsteriskDriver;
 use super::channel::Channel;

@@ -12,8 +12,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use lyncpin_proto::csta::Failure;
-use lyncpin_proto::id::Timestamp;
+use lyncpin_protocol::csta::Failure;
+use lyncpin_protocol::id::Timestamp;
 
 use super::actions::{hang_up, read_on};
 use super::block::{Action, Block};

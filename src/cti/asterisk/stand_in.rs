@@ -10,7 +10,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use lyncpin_proto::id::Timestamp;
+use lyncpin_protocol::id::Timestamp;
 
 use super::actions::set_on;
 use super::block::{Action, Block};

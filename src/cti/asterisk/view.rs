@@ -3,11 +3,11 @@
 
 use std::collections::BTreeMap;
 
-use lyncpin_proto::csta::{CallInSnapshot, ConnectionId, DeviceRef, Failure, LocalState, Outcome, PartyInSnapshot};
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::call::{CALLS_MAX, Call, PARTIES_MAX};
-use lyncpin_proto::machine::dial_plan::Origin;
-use lyncpin_proto::machine::party::unmarked;
+use lyncpin_core::numbers::dial_plan::Origin;
+use lyncpin_core::numbers::party::unmarked;
+use lyncpin_core::session::call::{CALLS_MAX, Call, PARTIES_MAX};
+use lyncpin_protocol::csta::{CallInSnapshot, ConnectionId, DeviceRef, Failure, LocalState, Outcome, PartyInSnapshot};
+use lyncpin_protocol::id::Timestamp;
 
 use super::block::Action;
 use super::channel::{Channel, ChannelId, DialState, Presentation, Stage};

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeSet, HashSet};
 
-use lyncpin_proto::id::Timestamp;
+use lyncpin_protocol::id::Timestamp;
 
 use super::actions::{NORMAL_CLEARING, hang_up, mute, read_on};
 use super::block::{Action, Block};

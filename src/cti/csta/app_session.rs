@@ -1,9 +1,9 @@
 //! Application sessions (ECMA-354): the documents that open, extend and close a session with a PBX.
 
-use lyncpin_proto::csta::XmlError;
-use lyncpin_proto::csta::tree::{Element, Tree};
-use lyncpin_proto::csta::writer::Writer;
-use lyncpin_proto::machine::link::LoginRefusal;
+use lyncpin_core::link::LoginRefusal;
+use lyncpin_protocol::csta::XmlError;
+use lyncpin_protocol::csta::tree::{Element, Tree};
+use lyncpin_protocol::csta::writer::Writer;
 
 /// ECMA-354's namespace.
 pub(crate) const NAMESPACE: &str = "http://www.ecma-international.org/standards/ecma-354/appl_session";

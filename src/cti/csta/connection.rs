@@ -3,10 +3,10 @@
 
 use std::collections::{BTreeSet, HashMap};
 
-use lyncpin_proto::csta::{self, ED3, Event, Namespace, Outcome, Payload, Service, XmlError};
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::link::{InvokeId, SystemStatus, Unreadable};
-use lyncpin_proto::machine::whole_call::FrontDesk;
+use lyncpin_core::call_records::whole_call::FrontDesk;
+use lyncpin_core::link::{InvokeId, SystemStatus, Unreadable};
+use lyncpin_protocol::csta::{self, ED3, Event, Namespace, Outcome, Payload, Service, XmlError};
+use lyncpin_protocol::id::Timestamp;
 
 use super::app_session::{self, AppSession};
 use super::frame::{self, EVENT_ID, Frame, FrameReader, REQUEST_ID_MAX, REQUEST_ID_MIN};
@@ -332,8 +332,8 @@ impl StatusReader {
 
 #[cfg(test)]
 mod tests {
-    use lyncpin_proto::csta::EventBody;
-    use lyncpin_proto::machine::link::SystemStatus::{Lossy, Unusable, Usable};
+    use lyncpin_core::link::SystemStatus::{Lossy, Unusable, Usable};
+    use lyncpin_protocol::csta::EventBody;
 
     use super::*;
 

@@ -1,6 +1,6 @@
 //! The document in which the simulated phone system lists its parked calls and queues. No real one sends it.
 
-use lyncpin_proto::machine::whole_call::FrontDesk;
+use lyncpin_core::call_records::whole_call::FrontDesk;
 
 pub(super) const ROOT: &str = "LyncpinLabFrontDesk";
 

@@ -6,11 +6,11 @@ pub mod frame;
 pub mod lab_front_desk;
 pub(super) mod parameters;
 
-use lyncpin_proto::config::{ApplicationSession, Cti, Secret};
-use lyncpin_proto::csta::{ED3, ED4, ED5, Failure, Outcome, Service};
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::link::{InvokeId, LinkRequest, LoginRefusal, Received, SystemStatus, Unreadable};
-use lyncpin_proto::machine::whole_call::CallNews;
+use lyncpin_config::{ApplicationSession, Cti, Secret};
+use lyncpin_core::call_records::whole_call::CallNews;
+use lyncpin_core::link::{InvokeId, LinkRequest, LoginRefusal, Received, SystemStatus, Unreadable};
+use lyncpin_protocol::csta::{ED3, ED4, ED5, Failure, Outcome, Service};
+use lyncpin_protocol::id::Timestamp;
 
 use self::app_session::{AppSession, LoginInfo};
 use self::connection::{Connection, Content, Decoded, RequestKind, StatusReader};
@@ -436,7 +436,7 @@ mod tests {
         let (invoke, second) = document(std::slice::from_ref(again));
         assert_eq!(second, first.replace("<correlatorData><string>3336</string></correlatorData>", ""));
         let placed = "<MakeCallResponse><callingDevice><callID>1</callID></callingDevice></MakeCallResponse>";
-        let outcome = Outcome::MakeCall { calling: lyncpin_proto::csta::ConnectionId::new("1", "") };
+        let outcome = Outcome::MakeCall { calling: lyncpin_protocol::csta::ConnectionId::new("1", "") };
         assert_eq!(
             reply(&mut driver, invoke, placed),
             [Output::Received(Received::Answer { invoke_id: InvokeId(7), outcome })]
@@ -446,7 +446,7 @@ mod tests {
 
     #[test]
     fn the_clients_line_does_not_reach_the_pbx() {
-        let object = lyncpin_proto::csta::MonitorObject::Device("5101".into());
+        let object = lyncpin_protocol::csta::MonitorObject::Device("5101".into());
         let service = Service::MonitorStart { object, line: Some("tel:+14255550101".into()) };
         let (_, monitor) = document(&logged_in().send(InvokeId(1), &service, NOW).unwrap());
         assert!(monitor.contains("<deviceObject>5101</deviceObject>") && !monitor.contains("tel:"), "{monitor}");

@@ -2,8 +2,8 @@
 
 use std::collections::HashMap;
 
-use lyncpin_proto::csta::{Outcome, Service};
-use lyncpin_proto::machine::link::InvokeId;
+use lyncpin_core::link::InvokeId;
+use lyncpin_protocol::csta::{Outcome, Service};
 
 /// An optional parameter that a service can go without.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -105,7 +105,7 @@ impl Parameters {
 
 #[cfg(test)]
 mod tests {
-    use lyncpin_proto::csta::{ConnectionId, Failure};
+    use lyncpin_protocol::csta::{ConnectionId, Failure};
 
     use super::*;
 

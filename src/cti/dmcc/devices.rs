@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeSet, HashMap, HashSet, VecDeque};
 
-use lyncpin_proto::csta::{DeviceRef, EventBody, MonitorObject, Outcome, RedirectionRef, Service};
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::link::InvokeId;
+use lyncpin_core::link::InvokeId;
+use lyncpin_protocol::csta::{DeviceRef, EventBody, MonitorObject, Outcome, RedirectionRef, Service};
+use lyncpin_protocol::id::Timestamp;
 
 /// Limit of stored pairs. The oldest that the session does not hold is dropped for the next.
 pub(super) const DEVICES_MAX: usize = 65_536;
@@ -282,7 +282,8 @@ mod tests {
             let (mut devices, mut party, mut connection) = (Devices::default(), DeviceRef::device(id), id.to_owned());
             devices.show(&mut connection);
             devices.show_device(&mut party);
-            let clear = Service::ClearCall { call: lyncpin_proto::csta::ConnectionId::new("1", connection.as_str()) };
+            let clear =
+                Service::ClearCall { call: lyncpin_protocol::csta::ConnectionId::new("1", connection.as_str()) };
             assert_eq!((party, devices.unnamed(&clear)), (DeviceRef::NotKnown, vec![]), "{id}");
             devices.hide(&mut connection);
             assert_eq!(connection, id);

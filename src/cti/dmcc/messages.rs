@@ -1,8 +1,8 @@
 //! The additions of an AES to ECMA-323: messages, private data, exceptions, and the state of its links.
 
-use lyncpin_proto::csta::tree::{Element, Tree};
-use lyncpin_proto::csta::writer::Writer;
-use lyncpin_proto::csta::{self, ED3, Failure, Outcome, Payload};
+use lyncpin_protocol::csta::tree::{Element, Tree};
+use lyncpin_protocol::csta::writer::Writer;
+use lyncpin_protocol::csta::{self, ED3, Failure, Outcome, Payload};
 use memchr::memmem;
 
 use crate::csta::app_session::AVAYA;

@@ -7,11 +7,11 @@ mod tests;
 
 use std::collections::HashMap;
 
-use lyncpin_proto::config::{Cti, Secret};
-use lyncpin_proto::csta::tree::Tree;
-use lyncpin_proto::csta::{self, ConnectionId, EventBody, Failure, Outcome, Payload, Service};
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::link::{InvokeId, LinkRequest, LoginRefusal, Received, SystemStatus};
+use lyncpin_config::{Cti, Secret};
+use lyncpin_core::link::{InvokeId, LinkRequest, LoginRefusal, Received, SystemStatus};
+use lyncpin_protocol::csta::tree::Tree;
+use lyncpin_protocol::csta::{self, ConnectionId, EventBody, Failure, Outcome, Payload, Service};
+use lyncpin_protocol::id::Timestamp;
 
 use self::devices::{Devices, InUse};
 use self::messages::Private;

@@ -5,8 +5,8 @@ use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use lyncpin_proto::config::{Encoding, NotText, Secret, UNREADABLE, USUAL_ENCODINGS, decode_with_remarks, files};
-use lyncpin_proto::machine::centre::UserType;
+use lyncpin_config::{Encoding, NotText, Secret, UNREADABLE, USUAL_ENCODINGS, decode_with_remarks, files};
+use lyncpin_core::people::centre::UserType;
 use parking_lot::Mutex;
 use serde::Deserialize;
 

@@ -3,8 +3,8 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use lyncpin_proto::csta::{ConnectionId, Failure, Outcome, Service};
-use lyncpin_proto::machine::link::{InvokeId, SystemStatus};
+use lyncpin_core::link::{InvokeId, SystemStatus};
+use lyncpin_protocol::csta::{ConnectionId, Failure, Outcome, Service};
 use serde_json::Value;
 
 use super::phone::{Consultation, Phone, Stage};

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::link::LoginRefusal;
+use lyncpin_core::link::LoginRefusal;
+use lyncpin_protocol::id::Timestamp;
 use serde_json::Value;
 
 use super::refusal::{is_about_account, message_of, words};

@@ -33,11 +33,11 @@ pub mod wire;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use lyncpin_proto::alert::{Alert, AlertKind};
-use lyncpin_proto::config::Cti;
-use lyncpin_proto::csta::{ConnectionId, Failure, MonitorObject, Outcome, Service};
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::link::{InvokeId, LinkRequest, Received, SystemStatus, Unreadable};
+use lyncpin_config::Cti;
+use lyncpin_core::alert::{Alert, AlertKind};
+use lyncpin_core::link::{InvokeId, LinkRequest, Received, SystemStatus, Unreadable};
+use lyncpin_protocol::csta::{ConnectionId, Failure, MonitorObject, Outcome, Service};
+use lyncpin_protocol::id::Timestamp;
 use serde_json::Value;
 
 pub use self::accounts::{Accounts, AccountsError};

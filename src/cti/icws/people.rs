@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use lyncpin_cluster::mutant::{Mutant, mutant};
-use lyncpin_proto::alert::{Alert, AlertKind};
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::centre::CentreStatus;
+use lyncpin_core::alert::{Alert, AlertKind};
+use lyncpin_core::people::centre::CentreStatus;
+use lyncpin_protocol::id::Timestamp;
 use serde_json::{Value, json};
 
 use super::refusal::words;

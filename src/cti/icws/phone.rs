@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use lyncpin_proto::csta::{
+use lyncpin_core::link::InvokeId;
+use lyncpin_protocol::csta::{
     CallInSnapshot, ConnectionId, DeviceRef, Event, EventBody, FORWARDING_TYPES, Failure, LocalState, Outcome,
     PartyInSnapshot, Service,
 };
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::link::InvokeId;
+use lyncpin_protocol::id::Timestamp;
 use serde_json::{Value, json};
 
 use super::queue::{Leg, Legs, Queue, is_disconnected};

@@ -3,7 +3,7 @@
 
 use std::collections::VecDeque;
 
-use lyncpin_proto::csta::{ConnectionId, FORWARDING_TYPES, Failure, LocalState, Outcome, Service};
+use lyncpin_protocol::csta::{ConnectionId, FORWARDING_TYPES, Failure, LocalState, Outcome, Service};
 use serde_json::{Value, json};
 
 use super::phone::Phone;

@@ -13,10 +13,10 @@
 
 use std::collections::BTreeMap;
 
-use lyncpin_proto::csta::{DeviceRef, LocalState};
-use lyncpin_proto::machine::call::{CALLS_MAX, Call, PARTIES_MAX};
-use lyncpin_proto::machine::dial_plan::Origin;
-use lyncpin_proto::machine::party::{domain_of_extension, with_external_host};
+use lyncpin_core::numbers::dial_plan::Origin;
+use lyncpin_core::numbers::party::{domain_of_extension, with_external_host};
+use lyncpin_core::session::call::{CALLS_MAX, Call, PARTIES_MAX};
+use lyncpin_protocol::csta::{DeviceRef, LocalState};
 use serde_json::Value;
 
 /// Our own attributes of a call: the id of the command that made it, and the number as it was dialled. So each

@@ -1,7 +1,7 @@
 //! Why a user cannot control their phone, with the names that the contact centre's own Lync integration logs.
 
-use lyncpin_proto::csta::Failure;
-use lyncpin_proto::machine::link::is_about_password;
+use lyncpin_core::link::is_about_password;
+use lyncpin_protocol::csta::Failure;
 use serde_json::Value;
 
 /// The licence that a user or the station must have.

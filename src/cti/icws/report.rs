@@ -1,14 +1,14 @@
 //! The events that lead from the calls last reported for a phone to its present calls.
 //!
 //! This file adds the link's own state: which calls the user has joined or sent elsewhere. All other events
-//! come from [`reconcile`](lyncpin_proto::machine::reconcile), so the client always ends with the present calls.
+//! come from [`reconcile`](lyncpin_core::session::reconcile), so the client always ends with the present calls.
 
 use std::collections::BTreeMap;
 
-use lyncpin_proto::csta::{ConnectionId, ConnectionListItem, DeviceRef, EventBody, LocalState, RedirectionRef};
-use lyncpin_proto::machine::call::Calls;
-use lyncpin_proto::machine::device::is_same_number;
-use lyncpin_proto::machine::reconcile::reconcile;
+use lyncpin_core::numbers::device::is_same_number;
+use lyncpin_core::session::call::Calls;
+use lyncpin_core::session::reconcile::reconcile;
+use lyncpin_protocol::csta::{ConnectionId, ConnectionListItem, DeviceRef, EventBody, LocalState, RedirectionRef};
 
 use super::queue::{Leg, Legs};
 

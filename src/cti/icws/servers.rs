@@ -1,6 +1,6 @@
 //! The servers of one contact centre: a primary and its backup. Only the active one accepts log-ins.
 
-use lyncpin_proto::id::Timestamp;
+use lyncpin_protocol::id::Timestamp;
 use serde_json::Value;
 
 use super::refusal::is_about_account;

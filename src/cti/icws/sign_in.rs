@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use lyncpin_proto::csta::{Failure, Outcome};
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::link::InvokeId;
+use lyncpin_core::link::InvokeId;
+use lyncpin_protocol::csta::{Failure, Outcome};
+use lyncpin_protocol::id::Timestamp;
 use serde_json::{Value, json};
 
 use super::phone::{Phone, Stage, Station};

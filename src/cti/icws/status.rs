@@ -1,9 +1,9 @@
 //! Forwarding and do not disturb: at the contact centre, both are statuses of the user.
 
 use lyncpin_cluster::backoff::Backoff;
-use lyncpin_proto::alert::{Alert, AlertKind};
-use lyncpin_proto::csta::{FORWARDING_TYPES, Features, ForwardItem};
-use lyncpin_proto::id::Timestamp;
+use lyncpin_core::alert::{Alert, AlertKind};
+use lyncpin_protocol::csta::{FORWARDING_TYPES, Features, ForwardItem};
+use lyncpin_protocol::id::Timestamp;
 use serde_json::{Value, json};
 
 use super::wire::{Arrival, Method};

@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use lyncpin_cluster::backoff::Backoff;
-use lyncpin_proto::alert::{Alert, AlertKind};
-use lyncpin_proto::csta::Failure;
-use lyncpin_proto::id::Timestamp;
+use lyncpin_core::alert::{Alert, AlertKind};
+use lyncpin_protocol::csta::Failure;
+use lyncpin_protocol::id::Timestamp;
 use serde_json::{Value, json};
 
 use super::phone::Stage;

@@ -5,9 +5,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::link::Unreadable;
-use lyncpin_proto::machine::phone_book::NamedPhone;
+use lyncpin_core::link::Unreadable;
+use lyncpin_core::people::phone_book::NamedPhone;
+use lyncpin_protocol::id::Timestamp;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;

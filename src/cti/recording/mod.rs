@@ -7,7 +7,7 @@ mod substitutes;
 #[cfg(test)]
 mod tests;
 
-use lyncpin_proto::config::{Cti, PhoneSystem};
+use lyncpin_config::{Cti, PhoneSystem};
 use serde::{Deserialize, Serialize};
 
 pub use self::replay::{Replayed, replay};

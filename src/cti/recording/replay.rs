@@ -3,10 +3,10 @@
 //! A recording begins in the middle of a connection. So no request is repeated, and each phone that appears counts as
 //! monitored. Answers of CSTA are decoded; those of Asterisk and PureConnect mean nothing without their request.
 
-use lyncpin_proto::config::{Cti, Secret};
-use lyncpin_proto::csta::{Payload, decode};
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::link::Received;
+use lyncpin_config::{Cti, Secret};
+use lyncpin_core::link::Received;
+use lyncpin_protocol::csta::{Payload, decode};
+use lyncpin_protocol::id::Timestamp;
 
 use super::{Entry, Kind};
 use crate::asterisk::AsteriskDriver;

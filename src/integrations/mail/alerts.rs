@@ -3,13 +3,13 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_admin::{Backend, HealthStatus};
+use lyncpin_core::alert::AlertKind;
+use lyncpin_http::{Backend, HealthStatus};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::polls;
 use lyncpin_node::store::job::Roster;
 use lyncpin_node::store::kinds::RecordType;
-use lyncpin_proto::alert::AlertKind;
 use tokio::time::{Instant, MissedTickBehavior, interval};
 use tracing::info;
 

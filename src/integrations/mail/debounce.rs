@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use lyncpin_admin::{AlertView, Level};
+use lyncpin_http::{AlertView, Level};
 
 /// A problem that becomes graver counts as a new one.
 type Key = (String, Level);

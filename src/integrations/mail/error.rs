@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use lettre::transport::smtp;
 use lettre::transport::smtp::response::Response;
+use lyncpin_config::SecretError;
 use lyncpin_node::entra::EntraError;
 use lyncpin_node::transport::OLD_CIPHER_SUITES;
-use lyncpin_proto::config::SecretError;
 
 const REASON_CHARS_MAX: usize = 300;
 

@@ -5,12 +5,12 @@
 
 use std::path::PathBuf;
 
-use lyncpin_admin::AlertView;
+use lyncpin_config::{files, write_private};
+use lyncpin_http::AlertView;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_node::store::site::Edit;
 use lyncpin_node::store::{RecordBody, Records};
-use lyncpin_proto::config::{files, write_private};
 use serde::{Deserialize, Serialize};
 use tracing::{debug, warn};
 

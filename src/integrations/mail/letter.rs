@@ -1,11 +1,11 @@
 //! The text of the mails.
 
-use lyncpin_admin::AlertView;
+use lyncpin_core::call_records::call_back::CallBack;
+use lyncpin_core::numbers::tel::Tel;
+use lyncpin_http::AlertView;
 use lyncpin_node::clock::utc;
-use lyncpin_proto::machine::call_back::CallBack;
-use lyncpin_proto::machine::tel::Tel;
-use lyncpin_proto::machine::transaction::fingerprint;
-use lyncpin_proto::text::counted;
+use lyncpin_protocol::sip::transaction::fingerprint;
+use lyncpin_protocol::text::counted;
 use serde::{Deserialize, Serialize};
 
 use super::debounce::News;

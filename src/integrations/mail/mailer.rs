@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_admin::{ApiError, Done};
 use lyncpin_cluster::backoff::Backoff;
+use lyncpin_config::{Cluster, Config, Mail};
+use lyncpin_core::alert::{Alert, AlertKind};
+use lyncpin_http::{ApiError, Done};
 use lyncpin_node::clock::now_ms;
-use lyncpin_proto::alert::{Alert, AlertKind};
-use lyncpin_proto::config::{Cluster, Config, Mail};
-use lyncpin_proto::text::listed;
+use lyncpin_protocol::text::listed;
 use parking_lot::Mutex;
 use tokio::time::{Instant, timeout, timeout_at};
 use tracing::warn;

@@ -7,21 +7,20 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::mem::DropGuard;
 use std::sync::Arc;
 
+use lyncpin_core::alert::{Alert, AlertKind};
+use lyncpin_core::call_records::call_back::{CallBack, Message};
 use lyncpin_node::calls::{CALL_BACKS, call_back_key, keep_call_back};
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::store::changes::{Changed, Changes};
 use lyncpin_node::store::job::Roster;
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_node::store::site::Edit;
-use lyncpin_proto::alert::{Alert, AlertKind};
-use lyncpin_proto::machine::call_back::{CallBack, Message};
 use tokio::time::sleep;
 use tracing::{info, warn};
 
-use super::Mail;
-use super::letter;
 use super::mailer::{Outcome, RETRY};
 use super::outbox::Outbox;
+use super::{Mail, letter};
 
 /// Messages have a roster of their own, beside that of the alerts.
 const ROSTER: Roster<{ RecordType::MessageMailSeat as u8 }> = Roster { prefix: RecordType::MessageMailSeat.prefix() };

@@ -20,17 +20,17 @@ use std::path::PathBuf;
 use std::sync::{Arc, Weak};
 
 use axum::extract::State;
-use lyncpin_admin::feature::{Context, Feature};
-use lyncpin_admin::routes::audit::Audit;
-use lyncpin_admin::routes::openapi::{Executed, Failed, Refused};
-use lyncpin_admin::routes::state::{AdminState, Shared};
-use lyncpin_admin::routes::table::RouteTable;
-use lyncpin_admin::{ApiError, Backend, Done, Refusal};
+use lyncpin_core::alert::Alert;
+use lyncpin_core::people::access::Role;
+use lyncpin_http::feature::{Context, Feature};
+use lyncpin_http::routes::audit::Audit;
+use lyncpin_http::routes::openapi::{Executed, Failed, Refused};
+use lyncpin_http::routes::state::{AdminState, Shared};
+use lyncpin_http::routes::table::RouteTable;
+use lyncpin_http::{ApiError, Backend, Done, Refusal};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::supervision::spec::ChildSpec;
-use lyncpin_proto::alert::Alert;
-use lyncpin_proto::machine::access::Role;
 use parking_lot::Mutex;
 use utoipa_axum::routes;
 

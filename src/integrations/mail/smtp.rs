@@ -16,10 +16,10 @@ use lettre::transport::smtp::extension::{ClientId, Extension, MailBodyParameter,
 use lettre::transport::smtp::response::{Response, Severity};
 use lettre::{Address, Message};
 use lyncpin_cluster::dns;
+use lyncpin_config::{Host, Mail, MailSecurity, Secret};
 use lyncpin_node::entra;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::transport::{HttpClient, Trust, has_hung_up, has_no_common_suite, shares, source_address};
-use lyncpin_proto::config::{Host, Mail, MailSecurity, Secret};
 use tokio::time::{Instant, timeout};
 
 use super::error::MailError;

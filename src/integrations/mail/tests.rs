@@ -4,9 +4,9 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use lyncpin_config::{Mail, MailSecurity};
+use lyncpin_core::call_records::call_back::CallBack;
 use lyncpin_node::clock::now_ms;
-use lyncpin_proto::config::{Mail, MailSecurity};
-use lyncpin_proto::machine::call_back::CallBack;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::time::{advance, pause, resume, timeout};

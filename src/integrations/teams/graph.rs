@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use hyper::Method;
+use lyncpin_config::Teams;
+use lyncpin_core::people::user_index::address_of_record;
 use lyncpin_node::entra::{self, EntraError, Token, encoded};
 use lyncpin_node::transport::{Gate, HttpClient, HttpError, Trust};
-use lyncpin_proto::config::Teams;
-use lyncpin_proto::machine::directory::address_of_record;
 use serde_json::{Value, json};
 
 use crate::teams::machine::{Action, EXPIRY_MINUTES, ObjectId, Outcome};

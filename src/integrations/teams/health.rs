@@ -4,12 +4,12 @@ use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use lyncpin_admin::metrics::Kind::Counter;
-use lyncpin_admin::metrics::Metric;
-use lyncpin_admin::metrics::list::counted;
+use lyncpin_core::alert::{Alert, AlertKind};
+use lyncpin_http::metrics::Kind::Counter;
+use lyncpin_http::metrics::Metric;
+use lyncpin_http::metrics::list::counted;
 use lyncpin_node::counters::Counters;
 use lyncpin_node::entra::EntraError;
-use lyncpin_proto::alert::{Alert, AlertKind};
 use tokio::time::Instant;
 use tracing::{debug, error, info};
 

@@ -10,14 +10,13 @@ mod sender;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_admin::feature::{Alerts, Context, Feature};
-use lyncpin_admin::{Figures, ServiceView};
+use lyncpin_core::alert::{Alert, AlertKind};
+use lyncpin_http::feature::{Alerts, Context, Feature};
+use lyncpin_http::{Figures, ServiceView};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::clock::seconds_until;
 use lyncpin_node::supervision::spec::ChildSpec;
 use lyncpin_node::transport::CertificateFacts;
-use lyncpin_proto::alert::{Alert, AlertKind};
-use lyncpin_proto::config;
 use parking_lot::Mutex;
 use tokio::time::sleep;
 
@@ -28,7 +27,7 @@ use self::sender::{Access, ROSTER};
 const REPORT_INTERVAL: Duration = Duration::from_millis(500);
 
 pub struct Teams {
-    settings: config::Teams,
+    settings: lyncpin_config::Teams,
     node: Arc<Node>,
     alerts: Arc<Alerts>,
     /// A copy of [`Health::without_account`].

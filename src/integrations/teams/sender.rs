@@ -15,7 +15,7 @@ use lyncpin_node::store::job::Roster;
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_node::store::site::{Edit, EditError};
 use lyncpin_node::store::{RecordBody, Records};
-use lyncpin_proto::id::Timestamp;
+use lyncpin_protocol::id::Timestamp;
 use serde::{Deserialize, Serialize};
 use tokio::sync::Notify;
 use tokio::time::{Instant, interval, sleep, timeout_at};

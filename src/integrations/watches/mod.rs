@@ -6,7 +6,7 @@ mod scheduler;
 
 use std::sync::Arc;
 
-use lyncpin_admin::feature::{Alerts, Context, Feature};
+use lyncpin_http::feature::{Alerts, Context, Feature};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::supervision::spec::ChildSpec;
 

@@ -6,22 +6,22 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use lyncpin_admin::feature::Alerts;
+use lyncpin_config::{Config, WatchedPhones};
+use lyncpin_core::alert::{Alert, AlertKind};
+use lyncpin_core::dialog::profile::is_phone_page;
+use lyncpin_core::people::user_index::{Appearance, UserIndex};
+use lyncpin_core::people::user_profile::{Choice, own_phones};
+use lyncpin_core::session::Session;
+use lyncpin_core::session::input::Retire;
+use lyncpin_http::feature::Alerts;
 use lyncpin_node::actor::messages::SessionNotice;
 use lyncpin_node::actor::node::{Node, phone_links};
 use lyncpin_node::actor::record::{self, Expected, is_committed};
-use lyncpin_node::actor::{personal_phone, router};
+use lyncpin_node::actor::{router, user_profile};
 use lyncpin_node::runtime;
 use lyncpin_node::store::changes::Changed;
 use lyncpin_node::store::{Record, job, part_of};
-use lyncpin_proto::alert::{Alert, AlertKind};
-use lyncpin_proto::config::{Config, WatchedPhones};
-use lyncpin_proto::id::{SessionId, Timestamp};
-use lyncpin_proto::machine::directory::{Appearance, UserIndex};
-use lyncpin_proto::machine::input::Retire;
-use lyncpin_proto::machine::personal_phone::{Choice, own_phones};
-use lyncpin_proto::machine::profile::is_phone_page;
-use lyncpin_proto::machine::session::Session;
+use lyncpin_protocol::id::{SessionId, Timestamp};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use tokio::time::{MissedTickBehavior, interval};
@@ -158,8 +158,8 @@ impl WatchScheduler {
         if self.is_idle() && !key.starts_with(record::WATCHES) {
             return;
         }
-        if let Some(user) = key.strip_prefix(personal_phone::PREFIX)
-            && personal_phone::choice(&self.node.records, user).as_ref() != self.choices.get(key)
+        if let Some(user) = key.strip_prefix(user_profile::PREFIX)
+            && user_profile::choice(&self.node.records, user).as_ref() != self.choices.get(key)
         {
             self.users = None;
         }
@@ -195,14 +195,13 @@ impl WatchScheduler {
 
     fn read_users(&mut self) {
         let users = self.node.session_config.load().user_index.clone();
-        self.choices = personal_phone::choices(&self.node.records).collect();
+        self.choices = user_profile::choices(&self.node.records).collect();
         self.readers = self.node.call_feed.readers.load_full();
-        let has_reader = |user: &str| self.readers.as_ref().is_some_and(|all| all.contains(&personal_phone::key(user)));
+        let has_reader = |user: &str| self.readers.as_ref().is_some_and(|all| all.contains(&user_profile::key(user)));
         // In the same order on every node, so that all want the same user for a shared phone.
         let mut names: BTreeSet<&str> = users.iter().map(|entry| entry.sip).collect();
         names.retain(|user| !self.scope.needs_reader || has_reader(user));
-        let phones =
-            names.iter().flat_map(|user| own_phones(&users, user, self.choices.get(&personal_phone::key(user))));
+        let phones = names.iter().flat_map(|user| own_phones(&users, user, self.choices.get(&user_profile::key(user))));
 
         let mut wanted = Phones::new();
         // Half of `sessions_max` is reserved for clients.
@@ -362,8 +361,8 @@ impl Watches {
 
 #[cfg(test)]
 mod tests {
-    use lyncpin_proto::machine::directory::UserIndex;
-    use lyncpin_proto::machine::personal_phone::{Choice, own_phones};
+    use lyncpin_core::people::user_index::UserIndex;
+    use lyncpin_core::people::user_profile::{Choice, own_phones};
 
     use super::*;
 

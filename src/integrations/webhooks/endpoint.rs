@@ -4,10 +4,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hyper::Method;
+use lyncpin_config::{Secret, SecretError, SecretSource, WebhookReceiver};
 use lyncpin_node::clock::since_epoch;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_node::transport::{Gate, HttpClient, HttpError, HttpResponse, Trust};
-use lyncpin_proto::config::{Secret, SecretError, SecretSource, WebhookReceiver};
 use serde_json::Value;
 use tokio::sync::Semaphore;
 use tokio::task::JoinError;

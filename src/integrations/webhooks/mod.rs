@@ -15,13 +15,12 @@ mod tests;
 use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
-use lyncpin_admin::feature::{Context, Feature};
-use lyncpin_admin::{ApiError, Done};
+use lyncpin_core::alert::Alert;
+use lyncpin_http::feature::{Context, Feature};
+use lyncpin_http::{ApiError, Done};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::clock::{now_ms, since_epoch, utc};
 use lyncpin_node::supervision::spec::ChildSpec;
-use lyncpin_proto::alert::Alert;
-use lyncpin_proto::config;
 use serde_json::{Value, json};
 
 use self::endpoint::Endpoint;
@@ -32,7 +31,7 @@ use self::status::Status;
 
 pub struct Webhooks {
     node: Arc<Node>,
-    settings: config::Webhooks,
+    settings: lyncpin_config::Webhooks,
     /// In the order of the receivers.
     endpoints: Vec<Arc<Endpoint>>,
 }

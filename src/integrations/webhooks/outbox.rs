@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use lyncpin_config::{WebhookEvent, WebhookReceiver};
 use lyncpin_node::calls::{OUTBOX, QueuedEvent, Stage};
 use lyncpin_node::store::Records;
 use lyncpin_node::store::site::Edit;
-use lyncpin_proto::config::{WebhookEvent, WebhookReceiver};
-use lyncpin_proto::id::Timestamp;
+use lyncpin_protocol::id::Timestamp;
 
 use super::machine::Event;
 use super::status::Stored;

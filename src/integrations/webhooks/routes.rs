@@ -2,12 +2,12 @@
 
 use axum::Json;
 use axum::extract::{Path, State};
-use lyncpin_admin::routes::audit::Audit;
-use lyncpin_admin::routes::openapi::{Executed, Failed, Refused};
-use lyncpin_admin::routes::state::{AdminState, Shared};
-use lyncpin_admin::routes::table::RouteTable;
-use lyncpin_admin::{ApiError, Backend, Done};
-use lyncpin_proto::machine::access::Role;
+use lyncpin_core::people::access::Role;
+use lyncpin_http::routes::audit::Audit;
+use lyncpin_http::routes::openapi::{Executed, Failed, Refused};
+use lyncpin_http::routes::state::{AdminState, Shared};
+use lyncpin_http::routes::table::RouteTable;
+use lyncpin_http::{ApiError, Backend, Done};
 use serde::Serialize;
 use utoipa::ToSchema;
 use utoipa_axum::routes;

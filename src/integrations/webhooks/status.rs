@@ -1,14 +1,14 @@
 //! The record of a receiver. The sending node writes it, and every node shows it.
 
-use lyncpin_admin::metrics::Kind::{Counter, Gauge};
-use lyncpin_admin::metrics::{Metric, Sample, Scrape};
+use lyncpin_config::WebhookReceiver;
+use lyncpin_core::alert::{Alert, AlertKind};
+use lyncpin_http::metrics::Kind::{Counter, Gauge};
+use lyncpin_http::metrics::{Metric, Sample, Scrape};
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_node::store::site::{Edit, EditError};
 use lyncpin_node::store::{RecordBody, Records};
-use lyncpin_proto::alert::{Alert, AlertKind};
-use lyncpin_proto::config::WebhookReceiver;
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::text::counted;
+use lyncpin_protocol::id::Timestamp;
+use lyncpin_protocol::text::counted;
 use serde::{Deserialize, Serialize};
 
 use super::machine::{ReceiverState, Report};

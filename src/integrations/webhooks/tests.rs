@@ -3,12 +3,12 @@
 use std::cell::{Cell, RefCell};
 use std::time::Duration;
 
+use lyncpin_config::{WebhookEvent, WebhookReceiver};
+use lyncpin_core::call_records::call_journal::PartyChange;
 use lyncpin_node::calls::{CallEvent, OUTBOX, PhoneCall, QueuedEvent, Stage};
 use lyncpin_node::clock::Clock;
 use lyncpin_node::store::{Claims, FencedStore, MemoryStore, Records};
-use lyncpin_proto::config::{WebhookEvent, WebhookReceiver};
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::call_journal::PartyChange;
+use lyncpin_protocol::id::Timestamp;
 use tokio::time::{sleep, timeout};
 
 use super::*;
@@ -52,8 +52,10 @@ impl Site {
     }
 
     async fn serve(&self, node: &Records, receivers: &[&str], seconds: u64) {
-        let settings =
-            config::Webhooks { receivers: receivers.iter().copied().map(receiver).collect(), ..Default::default() };
+        let settings = lyncpin_config::Webhooks {
+            receivers: receivers.iter().copied().map(receiver).collect(),
+            ..Default::default()
+        };
         timeout(Duration::from_secs(seconds), super::sender::run_job(&settings, node, self.clock, self))
             .await
             .unwrap_err();

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use lyncpin_proto::csta::{ConnectionListItem, DeviceRef, LocalState, Outcome};
+use lyncpin_protocol::csta::{ConnectionListItem, DeviceRef, LocalState, Outcome};
 use serde_json::Value;
 
 use crate::pbx::{Call, Connection, PartyKind, SharedPbx};

@@ -19,7 +19,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_proto::csta::Outcome;
+use lyncpin_protocol::csta::Outcome;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::watch;
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use hyper::header::{ACCEPT_LANGUAGE, CONTENT_LENGTH, COOKIE, HOST, HeaderMap, RANGE};
 use hyper::{Method, Uri};
-use lyncpin_proto::csta::Service;
+use lyncpin_protocol::csta::Service;
 use percent_encoding::percent_decode_str;
 use serde_json::{Value, json};
 use tokio::time::Instant;

@@ -1,6 +1,6 @@
 //! Call control: what a user's session may do with the user's interactions.
 
-use lyncpin_proto::csta::{ConnectionId, Failure, Outcome, Service};
+use lyncpin_protocol::csta::{ConnectionId, Failure, Outcome, Service};
 use serde_json::{Value, json};
 
 use super::interactions::Interaction;
@@ -128,7 +128,7 @@ impl Centre {
             return Err(Answer::refused(400, "error.request.invalidRepresentation", "interactions"));
         };
         let at = |one: &Interaction| ConnectionId::new(one.call.to_string(), user);
-        let is_held = |one: &Interaction| one.state == lyncpin_proto::csta::LocalState::Hold;
+        let is_held = |one: &Interaction| one.state == lyncpin_protocol::csta::LocalState::Hold;
         let (held, active) = if is_held(one) { (one, other) } else { (other, one) };
         let service = Service::ConferenceCall { held: at(held), active: at(active) };
         let Outcome::ConferenceCall { conference, connections } = self.done(request, user, service)? else {
@@ -145,7 +145,7 @@ impl Centre {
         let call = ConnectionId::new(one.call.to_string(), user);
         // Another party of a conference, or the user. Every user has the right to hold or disconnect the others.
         let party = ConnectionId::new(one.call.to_string(), one.remote.as_deref().unwrap_or(user));
-        let is_alerting = one.state == lyncpin_proto::csta::LocalState::Alerting;
+        let is_alerting = one.state == lyncpin_protocol::csta::LocalState::Alerting;
         let service = match action {
             "pickup" => Service::AnswerCall { call },
             "hold" if request.body["on"] == Value::Bool(true) => Service::HoldCall { call: party },

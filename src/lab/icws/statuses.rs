@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use lyncpin_proto::csta::LocalState;
+use lyncpin_protocol::csta::LocalState;
 use serde_json::{Value, json};
 use time::{Duration, OffsetDateTime};
 

@@ -7,7 +7,7 @@ use futures_util::future::join_all;
 use lyncpin_node::client::{Phase, RccUser, Reply, SignInError, Unanswered, Violation};
 use lyncpin_node::runtime::spawn_task;
 use lyncpin_node::supervision::spec::Backoff;
-use lyncpin_proto::csta::{Failure, Service};
+use lyncpin_protocol::csta::{Failure, Service};
 use parking_lot::Mutex;
 use tokio::task::{JoinError, JoinHandle};
 use tokio::time::sleep;
@@ -245,7 +245,7 @@ impl Member {
 
 #[cfg(test)]
 mod tests {
-    use lyncpin_proto::csta::ConnectionId;
+    use lyncpin_protocol::csta::ConnectionId;
 
     use super::*;
 

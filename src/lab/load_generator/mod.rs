@@ -16,7 +16,7 @@ use futures_util::future::join_all;
 use futures_util::{StreamExt, stream};
 use lyncpin_node::client::{Direction, FlowId, FrontEnd, FrontEndOptions, Phase, RccUser, SignInError, Tap};
 use lyncpin_node::runtime::spawn_task;
-use lyncpin_proto::sip::Message;
+use lyncpin_protocol::sip::Message;
 use serde::{Deserialize, Serialize};
 use tokio::net::TcpListener;
 use tokio::sync::Mutex;

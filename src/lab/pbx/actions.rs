@@ -2,7 +2,7 @@
 //!
 //! The test decides when a phone has rung long enough, so none of these needs a timer.
 
-use lyncpin_proto::csta::{DeviceRef, Failure, LocalState, Outcome};
+use lyncpin_protocol::csta::{DeviceRef, Failure, LocalState, Outcome};
 use serde::Deserialize;
 
 use super::call::{Connection, Party};

@@ -1,7 +1,7 @@
 //! Where an Avaya AES (DMCC) differs from the standard: its device ids, its refusals and its status.
 
-use lyncpin_proto::csta::writer::Writer;
-use lyncpin_proto::csta::{DeviceRef, ED3, Failure, Outcome, Payload, Service, encode};
+use lyncpin_protocol::csta::writer::Writer;
+use lyncpin_protocol::csta::{DeviceRef, ED3, Failure, Outcome, Payload, Service, encode};
 
 use super::documents::DMCC_NAMESPACE;
 use super::session::{Dialect, Session};

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use lyncpin_proto::csta::{ConnectionId, ConnectionListItem, DeviceRef, ForwardItem, LocalState, RedirectionRef};
+use lyncpin_protocol::csta::{ConnectionId, ConnectionListItem, DeviceRef, ForwardItem, LocalState, RedirectionRef};
 
 /// A participant of a call. Its name is also the deviceID of its connection.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use lyncpin_proto::csta::{ConnectionId, DeviceRef, EventBody, Failure, LocalState, Outcome};
+use lyncpin_protocol::csta::{ConnectionId, DeviceRef, EventBody, Failure, LocalState, Outcome};
 
 use super::call::{Call, Connection, Party, PartyKind};
 use super::model::{Applied, At, Due, Emitted, Model, operation, state};

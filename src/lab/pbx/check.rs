@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use lyncpin_proto::csta::LocalState;
+use lyncpin_protocol::csta::LocalState;
 
 use super::call::PartyKind;
 use super::model::Model;

@@ -1,6 +1,6 @@
 //! The requests of the PBX's control port: one JSON object per line, such as `{"op":"ring","device":"5101"}`.
 
-use lyncpin_proto::csta::{Failure, LocalState};
+use lyncpin_protocol::csta::{Failure, LocalState};
 use serde::{Deserialize, Serialize};
 
 use super::habits::Habits;

@@ -1,7 +1,7 @@
 //! Documents of application sessions (ECMA-354) and of DMCC, as a server reads and writes them.
 
-use lyncpin_proto::csta::tree::{Element, Tree};
-use lyncpin_proto::csta::writer::Writer;
+use lyncpin_protocol::csta::tree::{Element, Tree};
+use lyncpin_protocol::csta::writer::Writer;
 
 /// ECMA-354's namespace.
 pub const SESSION_NAMESPACE: &str = "http://www.ecma-international.org/standards/ecma-354/appl_session";
@@ -123,7 +123,7 @@ pub fn terminated(session: &str) -> Vec<u8> {
 
 /// `xref` names a monitor that no device has.
 pub fn session_monitored(xref: &str) -> Vec<u8> {
-    Writer::document("MonitorStartResponse", lyncpin_proto::csta::ED3, |out| out.text("monitorCrossRefID", xref))
+    Writer::document("MonitorStartResponse", lyncpin_protocol::csta::ED3, |out| out.text("monitorCrossRefID", xref))
 }
 
 pub fn device_id(device: &str) -> Vec<u8> {

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use lyncpin_core::call_records::whole_call::{FrontDesk, NamedParty, Queue, QueueMember, WaitingCaller};
 use lyncpin_cti::csta::{frame, lab_front_desk};
 use lyncpin_node::clock::now_ms;
-use lyncpin_proto::csta::LocalState;
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::whole_call::{FrontDesk, NamedParty, Queue, QueueMember, WaitingCaller};
+use lyncpin_protocol::csta::LocalState;
+use lyncpin_protocol::id::Timestamp;
 
 use super::model::{At, Emitted, Model};
 use super::switch::{Switch, Task};
@@ -159,7 +159,7 @@ impl Switch {
         self.model.run_desk(&mut desk, &mut emitted);
         let document = lab_front_desk::write(&desk.lists());
         self.model.desk = Some(desk);
-        self.execute(emitted.applied(lyncpin_proto::csta::Outcome::DeflectCall));
+        self.execute(emitted.applied(lyncpin_protocol::csta::Outcome::DeflectCall));
         let flows: Vec<u64> = self.flows.iter().filter(|(_, end)| end.session.is_some()).map(|(id, _)| *id).collect();
         for flow in flows {
             self.send(flow, frame::EVENT_ID, &document, None);

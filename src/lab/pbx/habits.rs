@@ -1,8 +1,8 @@
 //! Where real phone systems are stricter than the model. The control port sets all of them with one line, such as
 //! `{"op":"habits","monitors_per_phone_max":1}`.
 
-use lyncpin_proto::csta::{DeviceRef, EventBody, Failure, LocalState, Outcome, Service};
-use lyncpin_proto::machine::transaction::fingerprint;
+use lyncpin_protocol::csta::{DeviceRef, EventBody, Failure, LocalState, Outcome, Service};
+use lyncpin_protocol::sip::transaction::fingerprint;
 use serde::{Deserialize, Serialize};
 
 use super::model::{Applied, Model, state};

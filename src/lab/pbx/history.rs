@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::net::SocketAddr;
 
-use lyncpin_proto::csta::{EventBody, Failure, Outcome, Service};
+use lyncpin_protocol::csta::{EventBody, Failure, Outcome, Service};
 use serde::{Deserialize, Serialize};
 
 use super::control::Request;

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use lyncpin_proto::csta::{ConnectionId, DeviceRef, EventBody, Failure, LocalState, Outcome, RedirectionRef};
+use lyncpin_protocol::csta::{ConnectionId, DeviceRef, EventBody, Failure, LocalState, Outcome, RedirectionRef};
 
 use super::call::{Call, Connection};
 use super::model::{At, Emitted, Model, operation, state};
@@ -154,7 +154,7 @@ impl Model {
         let target = route.target.party();
         let mut rows = new.rows(|_| Some(old.id));
         let transferred = new.connection_id(&target.name);
-        rows.push(lyncpin_proto::csta::ConnectionListItem {
+        rows.push(lyncpin_protocol::csta::ConnectionListItem {
             new: Some(transferred.clone()),
             old: None,
             endpoint: Some(target.shown()),
@@ -241,7 +241,7 @@ impl Model {
         let joined = route.target.party();
         let mut rows = call.rows(|_| Some(at.call));
         let conferenced = call.connection_id(&joined.name);
-        rows.push(lyncpin_proto::csta::ConnectionListItem {
+        rows.push(lyncpin_protocol::csta::ConnectionListItem {
             new: Some(conferenced.clone()),
             old: None,
             endpoint: Some(joined.shown()),

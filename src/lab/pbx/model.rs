@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use lyncpin_proto::csta::{ConnectionId, EventBody, Failure, LocalState, Outcome, Service};
+use lyncpin_protocol::csta::{ConnectionId, EventBody, Failure, LocalState, Outcome, Service};
 use serde::{Deserialize, Serialize};
 
 use super::call::{Call, Connection, Device};

@@ -15,7 +15,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_proto::csta::{ConnectionId, DeviceRef, EventBody, LocalState, RedirectionRef};
+use lyncpin_protocol::csta::{ConnectionId, DeviceRef, EventBody, LocalState, RedirectionRef};
 
 use super::actions::{HUNTED_ON, OTHER_MEMBER_ANSWERED};
 use super::model::Model;

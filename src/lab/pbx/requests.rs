@@ -1,7 +1,7 @@
 //! Executes requests of the control port: phone actions, faults, queries.
 
 use lyncpin_cti::csta::frame;
-use lyncpin_proto::csta::{ConnectionId, LocalState, Outcome, Service};
+use lyncpin_protocol::csta::{ConnectionId, LocalState, Outcome, Service};
 
 use super::call::PartyKind;
 use super::control::{CallSeen, LinkSeen, PAGE_MAX, PartySeen, Reply, Request, RequestError};

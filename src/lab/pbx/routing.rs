@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use lyncpin_proto::csta::{DeviceRef, EventBody, LocalState, RedirectionRef};
+use lyncpin_protocol::csta::{DeviceRef, EventBody, LocalState, RedirectionRef};
 use serde::{Deserialize, Serialize};
 
 use super::call::{Connection, Party};

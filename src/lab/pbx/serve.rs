@@ -1,8 +1,8 @@
 //! Handles the documents that arrive over a link.
 
 use lyncpin_cti::csta::frame::Frame;
-use lyncpin_proto::csta::writer::Writer;
-use lyncpin_proto::csta::{
+use lyncpin_protocol::csta::writer::Writer;
+use lyncpin_protocol::csta::{
     DeviceRef, EventBody, Failure, MonitorObject, Namespace, Outcome, Payload, Service, XmlError, decode, encode,
     namespace,
 };
@@ -52,7 +52,7 @@ pub fn understand(frame: &Frame) -> Arrived {
             },
         },
         Err(XmlError::Missing { .. } | XmlError::Invalid { .. }) => {
-            Arrived::Wrong(namespace(lyncpin_proto::csta::ED3), "invalidParameterValue")
+            Arrived::Wrong(namespace(lyncpin_protocol::csta::ED3), "invalidParameterValue")
         }
         Err(_) => Arrived::Malformed,
     }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use lyncpin_node::runtime::spawn_task;
-use lyncpin_proto::csta::Outcome;
+use lyncpin_protocol::csta::Outcome;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tokio::net::{TcpListener, TcpStream};

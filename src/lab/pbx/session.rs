@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_proto::csta::Namespace;
+use lyncpin_protocol::csta::Namespace;
 use tokio::time::Instant;
 
 use super::documents::{self, DMCC_NAMESPACE, SESSION_NAMESPACE, SessionRequest, Start};
@@ -84,7 +84,7 @@ impl Switch {
                     return self.refuse(
                         flow,
                         invoke,
-                        lyncpin_proto::csta::namespace(DMCC_NAMESPACE),
+                        lyncpin_protocol::csta::namespace(DMCC_NAMESPACE),
                         "invalidDeviceID",
                     );
                 };
@@ -94,7 +94,7 @@ impl Switch {
                     return self.refuse(
                         flow,
                         invoke,
-                        lyncpin_proto::csta::namespace(DMCC_NAMESPACE),
+                        lyncpin_protocol::csta::namespace(DMCC_NAMESPACE),
                         "serviceNotSupported",
                     );
                 };
@@ -114,7 +114,7 @@ impl Switch {
                         return self.refuse(
                             flow,
                             invoke,
-                            lyncpin_proto::csta::namespace(lyncpin_proto::csta::ED3),
+                            lyncpin_protocol::csta::namespace(lyncpin_protocol::csta::ED3),
                             "invalidDeviceID",
                         );
                     }
@@ -125,7 +125,7 @@ impl Switch {
                     return self.refuse(
                         flow,
                         invoke,
-                        lyncpin_proto::csta::namespace(DMCC_NAMESPACE),
+                        lyncpin_protocol::csta::namespace(DMCC_NAMESPACE),
                         "invalidDeviceID",
                     );
                 }
@@ -133,7 +133,12 @@ impl Switch {
             }
             SessionRequest::TransferMonitors { from, to } => {
                 if !self.transfer_monitors(flow, &from, &to) {
-                    return self.refuse(flow, invoke, lyncpin_proto::csta::namespace(DMCC_NAMESPACE), "objectNotKnown");
+                    return self.refuse(
+                        flow,
+                        invoke,
+                        lyncpin_protocol::csta::namespace(DMCC_NAMESPACE),
+                        "objectNotKnown",
+                    );
                 }
                 documents::done("TransferMonitorObjectsResponse", DMCC_NAMESPACE)
             }
@@ -192,7 +197,7 @@ impl Switch {
         self.prolong(id, duration_s);
         let change = if resumed.is_some() { SessionChange::Resumed } else { SessionChange::Started };
         self.record_change(id, Some(peer), change);
-        let version = start.protocol_version.as_deref().unwrap_or(lyncpin_proto::csta::ED3);
+        let version = start.protocol_version.as_deref().unwrap_or(lyncpin_protocol::csta::ED3);
         let name = self.sessions.get(&id).map(|session| session.name.clone()).unwrap_or_default();
         documents::started(&name, version, duration_s)
     }
@@ -232,7 +237,7 @@ impl Switch {
             link,
             flow: Some(flow),
             dialect,
-            namespace: lyncpin_proto::csta::namespace(""),
+            namespace: lyncpin_protocol::csta::namespace(""),
             monitors: BTreeMap::new(),
             device_ids: BTreeSet::new(),
             next_xref: 0,

@@ -1,6 +1,6 @@
 //! The settings and snapshots of devices, and the features of the PBX.
 
-use lyncpin_proto::csta::{
+use lyncpin_protocol::csta::{
     CallInSnapshot, DeviceRef, EventBody, FORWARDING_TYPES, Failure, Features, LocalState, Outcome, PartyInSnapshot,
     Service,
 };

@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-use lyncpin_proto::csta::{Outcome, Service};
+use lyncpin_protocol::csta::{Outcome, Service};
 use tokio::sync::watch;
 
 use super::call::{Call, Device};

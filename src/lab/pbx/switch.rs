@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use lyncpin_cti::csta::frame;
-use lyncpin_proto::csta::{Event, EventBody, Payload, encode};
+use lyncpin_protocol::csta::{Event, EventBody, Payload, encode};
 use serde::{Deserialize, Serialize};
 use tokio::sync::{Notify, mpsc, watch};
 use tokio::time::Instant;

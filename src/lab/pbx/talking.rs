@@ -1,6 +1,6 @@
 //! An existing call: answering, holding, clearing, and its timers.
 
-use lyncpin_proto::csta::{ConnectionId, DeviceRef, EventBody, Failure, LocalState, Outcome};
+use lyncpin_protocol::csta::{ConnectionId, DeviceRef, EventBody, Failure, LocalState, Outcome};
 
 use super::call::{Connection, Party};
 use super::model::{Applied, At, Due, Emitted, Model, state};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use lyncpin_proto::csta::{CallInSnapshot, ConnectionId, ConnectionListItem, DeviceRef, EventBody, LocalState};
+use lyncpin_protocol::csta::{CallInSnapshot, ConnectionId, ConnectionListItem, DeviceRef, EventBody, LocalState};
 
 /// The result of one device's events, applied to an empty view. It must always equal the device's snapshot.
 /// If the two differ, the PBX or a part between has lost, doubled or reordered an event.

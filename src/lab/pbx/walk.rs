@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use lyncpin_proto::csta::{ConnectionId, LocalState, Outcome, Service};
+use lyncpin_protocol::csta::{ConnectionId, LocalState, Outcome, Service};
 use proptest::prelude::*;
 
 use super::model::{Due, Model, ModelOptions, OutsideDoes, OutsideRule};

@@ -19,10 +19,10 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
+use lyncpin_core::people::lync_presence::LyncPresence;
 use lyncpin_node::runtime::spawn_task;
 use lyncpin_node::transport::{ListenOptions, Listener, Network, TlsEngine};
-use lyncpin_proto::lync_presence::LyncPresence;
-use lyncpin_proto::lync_presence::document::{Fault, Publication, WRONG_VERSION, WrongVersion};
+use lyncpin_presence::document::{Fault, Publication, WRONG_VERSION, WrongVersion};
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;

@@ -2,13 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use lyncpin_core::people::lync_presence::LyncPresence;
 use lyncpin_node::clock::{Clock, utc};
-use lyncpin_proto::csta::tree::{Element, Tree};
-use lyncpin_proto::lync_presence::LyncPresence;
-use lyncpin_proto::lync_presence::document::{
+use lyncpin_presence::document::{
     Categories, Category, DOCUMENT_BYTES_MAX, ExpireType, Fault, Publication, State, StateKind, WRONG_VERSION,
     WrongVersion,
 };
+use lyncpin_protocol::csta::tree::{Element, Tree};
 
 /// The instance of the server's own state.
 const AGGREGATE: u32 = 1;
@@ -249,7 +249,7 @@ pub(super) fn aggregate(states: &[(u64, &Input)]) -> LyncPresence {
 
 #[cfg(test)]
 mod tests {
-    use lyncpin_proto::lync_presence::document::{Publish, USER_STATE};
+    use lyncpin_presence::document::{Publish, USER_STATE};
 
     use super::*;
 

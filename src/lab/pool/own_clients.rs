@@ -1,9 +1,9 @@
 //! The people's own Lync clients, which the laboratory plays. They publish what Microsoft's schema reference lists under
 //! "Aggregation containers" and "Publication behaviors of category instances".
 
-use lyncpin_proto::csta::writer::Writer;
-use lyncpin_proto::lync_presence::LyncPresence;
-use lyncpin_proto::lync_presence::document::Publish;
+use lyncpin_core::people::lync_presence::LyncPresence;
+use lyncpin_presence::document::Publish;
+use lyncpin_protocol::csta::writer::Writer;
 
 use super::PoolLab;
 use super::model::{Changed, Published};

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use lyncpin_proto::lync_presence::document::{PRESENCE, ROAMING_SELF};
-use lyncpin_proto::sip::Message;
+use lyncpin_presence::document::{PRESENCE, ROAMING_SELF};
+use lyncpin_protocol::sip::Message;
 use ring::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
 use tokio::time::Instant;
 

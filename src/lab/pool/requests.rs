@@ -2,13 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use lyncpin_proto::csta::writer::Writer;
-use lyncpin_proto::lync_presence::LyncPresence;
-use lyncpin_proto::lync_presence::document::{
+use lyncpin_core::people::lync_presence::LyncPresence;
+use lyncpin_presence::document::{
     BATCH_TYPE, Batch, CATEGORIES_TYPE, CONTAINERS, FAULT_TYPE, PRESENCE, PUBLISH_TYPE, Publish, RLMI_TYPE,
     ROAMING_SELF, ROAMING_SELF_TYPE, ResourceList, RoamingData, SubscriptionResult, related, roaming_list_types,
 };
-use lyncpin_proto::sip::{Message, reason_of};
+use lyncpin_protocol::csta::writer::Writer;
+use lyncpin_protocol::sip::{Message, reason_of};
 use tokio::time::Instant;
 
 use super::model::{Changed, Published, Unpublished};

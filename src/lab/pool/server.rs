@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use lyncpin_node::transport::{Accepted, Listener, Stream, read_with};
-use lyncpin_proto::sip::stream::{Frame, Framer, Limits};
+use lyncpin_protocol::sip::stream::{Frame, Framer, Limits};
 use parking_lot::MutexGuard;
 use tokio::io::{AsyncWriteExt, split};
 use tokio::sync::{mpsc, watch};

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use lyncpin_proto::lync_presence::document::{PRESENCE, ROAMING_SELF};
-use lyncpin_proto::sip::{Message, NameAddr};
+use lyncpin_presence::document::{PRESENCE, ROAMING_SELF};
+use lyncpin_protocol::sip::{Message, NameAddr};
 
 /// The subject of a client's subscription.
 #[derive(Clone, Debug, PartialEq, Eq)]

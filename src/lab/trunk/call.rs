@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 use std::time::{Duration, Instant};
 
-use lyncpin_proto::sip::{Message, reason_of};
+use lyncpin_protocol::sip::{Message, reason_of};
 
 /// A refresh without a good response is repeated after this time.
 const REFRESH_AGAIN: Duration = Duration::from_secs(10);

@@ -16,7 +16,7 @@ use std::time::{Duration, Instant};
 use futures_util::FutureExt;
 use futures_util::future::{AbortHandle, abortable};
 use lyncpin_node::runtime;
-use lyncpin_proto::sip::Message;
+use lyncpin_protocol::sip::Message;
 use parking_lot::{Mutex, MutexGuard};
 
 pub use self::call::Phase;

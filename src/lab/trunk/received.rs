@@ -1,6 +1,6 @@
 //! A simulated peer checks each message of the gateway and responds to it.
 
-use lyncpin_proto::sip::{Message, reason_of};
+use lyncpin_protocol::sip::{Message, reason_of};
 
 use super::call::{Call, Exchange, Phase};
 use super::{Answering, Inside, Shared};
@@ -63,7 +63,7 @@ impl Shared {
         }
         let id = inside.calls.last_key_value().map_or(1, |(last, _)| last + 1);
         let mut call = self.new_call(id, flow);
-        let user = |name: Result<lyncpin_proto::sip::NameAddr, _>| name.map(|name| name.uri.user_name().to_owned());
+        let user = |name: Result<lyncpin_protocol::sip::NameAddr, _>| name.map(|name| name.uri.user_name().to_owned());
         call.call_id = headers.call_id().unwrap_or_default().to_owned();
         call.caller = user(headers.from()).unwrap_or_default();
         call.called = invite.request_uri().and_then(|uri| uri.split(['@', ';']).next()).unwrap_or_default().to_owned();

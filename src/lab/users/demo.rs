@@ -6,8 +6,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use lyncpin_node::client::{Direction, FlowId, FrontEnd, FrontEndOptions, Secure, Tap, UserOptions};
-use lyncpin_proto::csta::{self, EventBody, Payload};
-use lyncpin_proto::sip::{Message, StartLine};
+use lyncpin_protocol::csta::{self, EventBody, Payload};
+use lyncpin_protocol::sip::{Message, StartLine};
 use tokio::time::{Instant, sleep};
 
 use super::UsersError;

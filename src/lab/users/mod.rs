@@ -15,7 +15,7 @@ use std::sync::Arc;
 use lyncpin_node::client::{History, Io, Secure, StreamedHistory, UserOptions};
 use lyncpin_node::runtime::spawn_task;
 use lyncpin_node::transport::{RustlsEngine, TlsClient, TlsError, TlsFiles, TlsOptions};
-use lyncpin_proto::sip::Uri;
+use lyncpin_protocol::sip::Uri;
 use tokio::fs::File;
 use tokio::io::{AsyncWriteExt, BufWriter};
 use tokio::net::TcpListener;

@@ -5,9 +5,9 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueEnum};
+use lyncpin_config::{Diagnostic, Encoding, NotText, USUAL_ENCODINGS, decode};
 use lyncpin_node::client::{Product, UserOptions};
-use lyncpin_proto::config::{Diagnostic, Encoding, NotText, USUAL_ENCODINGS, decode};
-use lyncpin_users::files::{Column, LINE_COLUMN, SIP_COLUMN, Table};
+use lyncpin_people::files::{Column, LINE_COLUMN, SIP_COLUMN, Table};
 
 /// Simulated Lync users that sign in and call each other.
 ///

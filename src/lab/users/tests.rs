@@ -58,8 +58,8 @@ async fn every_call_outside_dials_a_number_of_its_own() {
     let mut dialled: Vec<String> = gateway
         .received()
         .iter()
-        .filter_map(|(_, m)| match lyncpin_proto::csta::decode(&m.body).ok()?.payload {
-            lyncpin_proto::csta::Payload::Service(lyncpin_proto::csta::Service::MakeCall { called, .. }) => {
+        .filter_map(|(_, m)| match lyncpin_protocol::csta::decode(&m.body).ok()?.payload {
+            lyncpin_protocol::csta::Payload::Service(lyncpin_protocol::csta::Service::MakeCall { called, .. }) => {
                 Some(called)
             }
             _ => None,

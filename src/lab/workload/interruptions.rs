@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use futures_util::future::try_join_all;
 use lyncpin_node::client::RccUser;
-use lyncpin_proto::csta::Service;
+use lyncpin_protocol::csta::Service;
 use serde::{Deserialize, Serialize};
 
 use super::Shift;

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use lyncpin_node::client::{Phase, RccUser};
-use lyncpin_proto::csta::Service;
+use lyncpin_protocol::csta::Service;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 

@@ -8,9 +8,9 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::Args;
+use lyncpin_config::Host;
 use lyncpin_node::store::cluster_node::certificates::node_name;
-use lyncpin_proto::config::Host;
-use lyncpin_site::setup::authority::{Authority, CertificateError};
+use lyncpin_ops::setup::authority::{Authority, CertificateError};
 use rcgen::KeyPair;
 use serde::Serialize;
 

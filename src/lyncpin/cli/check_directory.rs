@@ -8,13 +8,13 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use clap::Args;
+use lyncpin_config::{Config, load, sort};
+use lyncpin_core::people::user_list::ListedUser;
 use lyncpin_node::trace::masked;
-use lyncpin_proto::config::{Config, load, sort};
-use lyncpin_proto::machine::user_list::ListedUser;
-use lyncpin_proto::text::counted;
-use lyncpin_site::phone_check::conversation::Trouble;
-use lyncpin_users::active_directory::{self, Survey, attribute_faults, filter_fault};
-use lyncpin_users::files::dial_plan;
+use lyncpin_ops::phone_check::conversation::Trouble;
+use lyncpin_people::active_directory::{self, Survey, attribute_faults, filter_fault};
+use lyncpin_people::files::dial_plan;
+use lyncpin_protocol::text::counted;
 use serde::Serialize;
 
 use super::installed::usual_config;
@@ -83,7 +83,7 @@ impl CheckDirectory {
     }
 
     async fn read(&self, config: &Config) -> Report {
-        let mut directory = lyncpin_users::active_directory::poll::active_directory(config);
+        let mut directory = lyncpin_people::active_directory::poll::active_directory(config);
         // Err: `check-config` names the faults of the dial plan.
         if let Ok(plan) = dial_plan(config) {
             directory.use_dial_plan(Arc::new(plan));
@@ -307,8 +307,8 @@ fn printable(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use lyncpin_proto::machine::directory::Appearance;
-    use lyncpin_proto::machine::user_list::Person;
+    use lyncpin_core::people::user_index::Appearance;
+    use lyncpin_core::people::user_list::Person;
 
     use super::*;
 

@@ -6,10 +6,10 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::Args;
-use lyncpin_proto::config::Config;
-use lyncpin_site::phone_check::phone_systems::{FunctionView, LinkTestView, Works};
-use lyncpin_site::phone_check::{ANSWER, check_link};
-use lyncpin_users::files::UsersFileWatch;
+use lyncpin_config::Config;
+use lyncpin_ops::phone_check::phone_systems::{FunctionView, LinkTestView, Works};
+use lyncpin_ops::phone_check::{ANSWER, check_link};
+use lyncpin_people::files::UsersFileWatch;
 use serde::Serialize;
 
 use super::check_config;

@@ -7,11 +7,11 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::Args;
+use lyncpin_config::{Config, Diagnostic, Teams, load};
 use lyncpin_integrations::teams::graph::{GraphClient, Step};
 use lyncpin_node::actor::worker_threads::block_on;
 use lyncpin_node::entra::{EntraError, signing_key};
 use lyncpin_node::transport::TlsError;
-use lyncpin_proto::config::{Config, Diagnostic, Teams, load};
 
 use super::check_config::named_files::unreadable;
 use super::check_directory::UNREADABLE;

@@ -5,8 +5,8 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use lyncpin_users::entered_contacts::{ContactFields, ContactView, ContactsView};
-use lyncpin_users::identity::Answers;
+use lyncpin_people::contacts::{ContactFields, ContactView, ContactsView};
+use lyncpin_people::identity::Answers;
 
 use super::ctl::{Call, Failed, Method, NodeOptions, escaped, exit_status, print_json, read, table};
 use super::users::import::ImportOptions;

@@ -5,12 +5,12 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use lyncpin_proto::config::Config;
-use lyncpin_proto::machine::dial_plan::Origin;
-use lyncpin_proto::machine::number::{NumberError, Numbers, Source, Target};
-use lyncpin_proto::machine::party::is_uncertain;
-use lyncpin_proto::machine::tel::Tel;
-use lyncpin_users::files::dial_plan;
+use lyncpin_config::Config;
+use lyncpin_core::numbers::dial_plan::Origin;
+use lyncpin_core::numbers::number::{NumberError, Numbers, Source, Target};
+use lyncpin_core::numbers::party::is_uncertain;
+use lyncpin_core::numbers::tel::Tel;
+use lyncpin_people::files::dial_plan;
 
 use super::check_config::Report;
 use super::installed::usual_config;
@@ -63,11 +63,11 @@ impl Test {
             return Ok(ExitCode::FAILURE);
         };
         for warning in
-            report.problems.iter().filter(|diagnostic| diagnostic.rule == lyncpin_users::files::UNKNOWN_GROUP)
+            report.problems.iter().filter(|diagnostic| diagnostic.rule == lyncpin_people::files::UNKNOWN_GROUP)
         {
             writeln!(err, "{warning}\n")?;
         }
-        if let Some(warning) = lyncpin_users::files::unstated_prefix(&config) {
+        if let Some(warning) = lyncpin_people::files::unstated_prefix(&config) {
             writeln!(err, "{warning}\n")?;
         }
         let user_list = user_list.current();

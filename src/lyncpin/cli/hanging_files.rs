@@ -6,7 +6,7 @@ use std::sync::mpsc::{RecvTimeoutError, SyncSender, sync_channel};
 use std::thread;
 use std::time::Duration;
 
-use lyncpin_proto::config::files;
+use lyncpin_config::files;
 
 use super::check_config::Report;
 use super::notify;

@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{fs, io};
 
-use lyncpin_proto::config::Config;
-use lyncpin_site::setup::token::MachineRole;
+use lyncpin_config::Config;
+use lyncpin_ops::setup::token::MachineRole;
 
 pub const CONFIG_DIR: &str = "/etc/lyncpin";
 pub const DATA_DIR: &str = "/var/lib/lyncpin";

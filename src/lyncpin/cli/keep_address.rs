@@ -8,8 +8,8 @@ use std::process::ExitCode;
 
 use clap::Args;
 use listenfd::ListenFd;
-use lyncpin_proto::config::Log;
-use lyncpin_site::pair_address::address_agent;
+use lyncpin_config::Log;
+use lyncpin_ops::virtual_ip::address_agent;
 
 use super::signals::Signals;
 

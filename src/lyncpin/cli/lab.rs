@@ -5,13 +5,13 @@ use std::net::SocketAddr;
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
+use lyncpin_config::{Host, Invalid};
 use lyncpin_lab::balancer::Balancer;
 use lyncpin_lab::load_generator::{self, LoadGeneratorOptions};
 use lyncpin_lab::pbx::{DeviceRange, LinkOptions, PbxLab, PbxOptions, Sessions};
 use lyncpin_lab::pool::{PoolLab, PoolOptions};
 use lyncpin_lab::users::{self, UsersOptions};
-use lyncpin_proto::config::{Host, Invalid};
-use lyncpin_proto::text::counted;
+use lyncpin_protocol::text::counted;
 
 use super::serve::chain;
 
@@ -296,7 +296,7 @@ fn prefix(text: &str) -> Result<String, PrefixError> {
 
 #[cfg(test)]
 mod tests {
-    use lyncpin_proto::config::{Config, Lines};
+    use lyncpin_config::{Config, Lines};
 
     use super::*;
 
@@ -313,7 +313,7 @@ mod tests {
         assert_eq!(made.run(&mut std::fs::File::create(&path).expect("file")).expect("written"), ExitCode::SUCCESS);
         let mut config = Config::default();
         config.users.file = Some(path);
-        let loaded = lyncpin_users::files::load(&config, &Lines::default()).expect("good");
+        let loaded = lyncpin_people::files::load(&config, &Lines::default()).expect("good");
         assert_eq!((loaded.users.user_index.len(), loaded.warnings), (20_000, Vec::new()));
         let appearance = loaded.users.user_index.appearance("sip:user30000@contoso.com", None).expect("the last one");
         assert_eq!((appearance.line.as_str(), appearance.device.as_str()), ("tel:+142555530000;ext=30000", "30000"));

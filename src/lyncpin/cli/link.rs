@@ -7,10 +7,10 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
+use lyncpin_config::create_private;
 use lyncpin_cti::recording::{Entry, Kind, RECORDING_BYTES_MAX, Replayed, replay};
-use lyncpin_proto::config::create_private;
-use lyncpin_site::phone_check::acceptance::{AcceptanceRequest, AcceptanceView, StepResult, StepView};
-use lyncpin_site::phone_check::phone_systems::ServiceResultsView;
+use lyncpin_ops::phone_check::acceptance::{AcceptanceRequest, AcceptanceView, StepResult, StepView};
+use lyncpin_ops::phone_check::phone_systems::ServiceResultsView;
 use serde_json::json;
 
 use super::ctl::{Call, Failed, Method, NodeOptions, escaped, exit_status, print_json, printable, read, table};

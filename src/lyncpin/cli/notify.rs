@@ -5,7 +5,7 @@ use std::os::unix::net::{SocketAddr, UnixDatagram};
 use std::time::Duration;
 use std::{env, io};
 
-use lyncpin_proto::text::counted;
+use lyncpin_protocol::text::counted;
 
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
 /// After its last progress, a node may wait for a minute, and must then stop its parts.

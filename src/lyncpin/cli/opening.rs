@@ -4,10 +4,10 @@ use std::net::SocketAddr;
 use std::path::Path;
 use std::sync::Arc;
 
-use lyncpin_admin::{AdminServer, StartError, create_token_file};
-use lyncpin_proto::config::{Admin, Config, LastGood, SecretSource};
-use lyncpin_site::phone_page::server::serve_phone_page;
-use lyncpin_site::setup::admission::serve_joins;
+use lyncpin_config::{Admin, Config, LastGood, SecretSource};
+use lyncpin_http::{AdminServer, StartError, create_token_file};
+use lyncpin_ops::setup::admission::serve_joins;
+use lyncpin_phone_page::server::serve_phone_page;
 use tracing::{error, info, warn};
 
 use super::ctl::escaped;

@@ -4,7 +4,7 @@
 use std::io;
 use std::sync::Arc;
 
-use lyncpin_admin::{Backend, NodeCommand};
+use lyncpin_http::{Backend, NodeCommand};
 use lyncpin_node::runtime::spawn_task;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tracing::{error, info};

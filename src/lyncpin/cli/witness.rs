@@ -6,8 +6,8 @@ use std::pin::pin;
 use std::process::ExitCode;
 
 use clap::Args;
+use lyncpin_config::{LastGood, load};
 use lyncpin_node::store::cluster_node::ClusterNode;
-use lyncpin_proto::config::{LastGood, load};
 use tracing::{error, info};
 
 use super::check_config::Report;

@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 
-use lyncpin_admin::AlertSource;
-use lyncpin_admin::feature::Alerts;
-use lyncpin_admin::feature::alerts::file_alert;
+use lyncpin_config::Diagnostic;
+use lyncpin_core::alert::{Alert, AlertKind};
+use lyncpin_http::AlertSource;
+use lyncpin_http::feature::Alerts;
+use lyncpin_http::feature::alerts::file_alert;
 use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_node::transport::{CertificateFacts, ClientPurpose, KeptEngine};
-use lyncpin_proto::alert::{Alert, AlertKind};
-use lyncpin_proto::config::Diagnostic;
-use lyncpin_proto::text::counted;
+use lyncpin_protocol::text::counted;
 use parking_lot::Mutex;
 
 use super::file_checks::unanswered_alert;

@@ -2,26 +2,14 @@
 
 use std::sync::OnceLock;
 
-use lyncpin_admin::Api;
-use lyncpin_admin::page::PageFiles;
-use lyncpin_admin::routes::events;
-use lyncpin_integrations::mail;
-use lyncpin_integrations::teams;
-use lyncpin_integrations::webhooks;
+use lyncpin_http::Api;
+use lyncpin_http::page::PageFiles;
+use lyncpin_http::routes::events;
+use lyncpin_integrations::{mail, teams, webhooks};
+use lyncpin_ops::{backup, page_certificate, phone_check, restart_lock, settings, setup, virtual_ip};
+use lyncpin_people::{accounts, registry, sign_on, user_list as users};
 use lyncpin_presence as presence;
-use lyncpin_site::accounts;
-use lyncpin_site::backup;
-use lyncpin_site::page_certificate;
-use lyncpin_site::pair_address;
-use lyncpin_site::people;
-use lyncpin_site::phone_check;
-use lyncpin_site::phone_page;
-use lyncpin_site::settings;
-use lyncpin_site::setup;
-use lyncpin_site::sign_on;
-use lyncpin_site::turn;
 use lyncpin_trunk as trunk;
-use lyncpin_users as users;
 
 use super::routes;
 
@@ -36,21 +24,21 @@ pub static API: Api = Api {
         accounts::routes::declare,
         sign_on::routes::declare,
         settings::sign_on_test::declare,
-        people::routes::declare,
-        phone_page::site_tokens::declare,
+        registry::routes::declare,
+        lyncpin_phone_page::site_tokens::declare,
         setup::routes::declare,
-        pair_address::routes::declare,
+        virtual_ip::routes::declare,
         page_certificate::declare,
         settings::routes::declare,
-        turn::declare,
+        restart_lock::declare,
         users::routes::declare,
         phone_check::routes::declare,
         backup::declare,
         mail::declare,
         webhooks::routes::declare,
     ],
-    phone_router: phone_page::routes::router_for,
-    phone_paths: phone_page::routes::paths,
+    phone_router: lyncpin_phone_page::routes::router_for,
+    phone_paths: lyncpin_phone_page::routes::paths,
     find_sign_in: accounts::find_sign_in,
     find_person: accounts::find_person,
     metrics: &[

@@ -3,34 +3,34 @@
 use std::any::{Any, TypeId};
 use std::sync::Arc;
 
-use lyncpin_admin::auth::token::ReadTokens;
-use lyncpin_admin::feature::{Context, Feature};
+use lyncpin_http::auth::token::ReadTokens;
+use lyncpin_http::feature::{Context, Feature};
 use lyncpin_integrations::mail::Mail;
 use lyncpin_integrations::teams::Teams;
 use lyncpin_integrations::watches::WatchedCalls;
 use lyncpin_integrations::webhooks::Webhooks;
 use lyncpin_node::transport::PreferredCertificate;
+use lyncpin_ops::backup::Backups;
+use lyncpin_ops::failover_test::FailoverTest;
+use lyncpin_ops::page_certificate::PageCertificate;
+use lyncpin_ops::phone_check::PhoneCheck;
+use lyncpin_ops::phone_check::acceptance::Acceptance;
+use lyncpin_ops::restart_lock::StopLock;
+use lyncpin_ops::settings::{NodeSettings, Settings};
+use lyncpin_ops::setup::feature::Setup;
+use lyncpin_ops::virtual_ip::VirtualIp;
+use lyncpin_people::accounts::Accounts;
+use lyncpin_people::files::UsersFileWatch;
+use lyncpin_people::registry::People;
+use lyncpin_people::registry::lync_access::LyncAccess;
+use lyncpin_people::sign_on::SignOn;
+use lyncpin_people::user_list::UserList;
+use lyncpin_people::user_list::feature::Users;
+use lyncpin_phone_page::tokens::SiteTokens;
+use lyncpin_phone_page::{InnerFrontEnd, PhoneChoices};
 use lyncpin_presence::LyncPresences;
 use lyncpin_presence::feature::Presence;
-use lyncpin_site::accounts::Accounts;
-use lyncpin_site::backup::Backups;
-use lyncpin_site::page_certificate::PageCertificate;
-use lyncpin_site::pair_address::VirtualIp;
-use lyncpin_site::pair_address::rehearsal::FailoverTest;
-use lyncpin_site::people::People;
-use lyncpin_site::people::lync_access::LyncAccess;
-use lyncpin_site::phone_check::PhoneCheck;
-use lyncpin_site::phone_check::acceptance::Acceptance;
-use lyncpin_site::phone_page::tokens::SiteTokens;
-use lyncpin_site::phone_page::{InnerFrontEnd, PhoneChoices};
-use lyncpin_site::settings::{NodeSettings, Settings};
-use lyncpin_site::setup::feature::Setup;
-use lyncpin_site::sign_on::SignOn;
-use lyncpin_site::turn::StopLock;
 use lyncpin_trunk::feature::{Listeners, Trunk};
-use lyncpin_users::UserList;
-use lyncpin_users::feature::Users;
-use lyncpin_users::files::UsersFileWatch;
 
 /// The parts of features that must exist before the node does.
 pub(super) struct Prepared<'a> {

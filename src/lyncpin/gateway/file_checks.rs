@@ -4,12 +4,12 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_admin::feature::Alerts;
+use lyncpin_config::{Config, files};
+use lyncpin_core::alert::{Alert, AlertKind};
+use lyncpin_http::feature::Alerts;
 use lyncpin_node::logging;
 use lyncpin_node::runtime::{polls, run_blocking};
-use lyncpin_proto::alert::{Alert, AlertKind};
-use lyncpin_proto::config::{Config, files};
-use lyncpin_proto::text::listed;
+use lyncpin_protocol::text::listed;
 
 use super::backend::store_alerts::full_disk;
 use super::history;

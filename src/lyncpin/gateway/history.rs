@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use lyncpin_config::Config;
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::history::{Entry, History, Kind, follow_calls};
-use lyncpin_proto::config::Config;
 use tokio::time::sleep;
 
 use super::restarts::start_entry;

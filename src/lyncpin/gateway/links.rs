@@ -3,8 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_admin::feature::tls::certificates_child;
+use lyncpin_config::{Config, Cti, LINKS_MAX, SecretError};
+use lyncpin_core::people::phone_book::{NamedPhone, uri_of_number};
 use lyncpin_cti as cti;
+use lyncpin_http::feature::tls::certificates_child;
 use lyncpin_node::actor::failover::handover;
 use lyncpin_node::actor::link::LinkActor;
 use lyncpin_node::actor::link::connection::{LinkConnector, link_password};
@@ -14,9 +16,7 @@ use lyncpin_node::supervision::child::{Exit, StopSignal};
 use lyncpin_node::supervision::spec::ChildSpec;
 use lyncpin_node::supervision::supervisor::Supervisor;
 use lyncpin_node::transport::TlsClient;
-use lyncpin_proto::config::{Config, Cti, LINKS_MAX, SecretError};
-use lyncpin_proto::machine::phone_book::{NamedPhone, uri_of_number};
-use lyncpin_users::UserList;
+use lyncpin_people::user_list::UserList;
 use tracing::error;
 
 use super::alerts::MachineAlerts;

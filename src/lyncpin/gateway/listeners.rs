@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use lyncpin_admin::feature::StartError;
+use lyncpin_config::Config;
+use lyncpin_http::feature::StartError;
 use lyncpin_node::actor::node::flows::FlowOptions;
 use lyncpin_node::actor::node::{Connect, Node};
 use lyncpin_node::actor::worker_threads::WorkerThreads;
 use lyncpin_node::trace::Collector;
 use lyncpin_node::transport::{ConnectOptions, Connector, Listener, TlsEngine};
-use lyncpin_proto::config::{self, Config};
-use lyncpin_proto::sip::stream::Limits;
+use lyncpin_protocol::sip::stream::Limits;
 use tokio::sync::watch;
 
 pub(super) fn network(tls: Option<Arc<dyn TlsEngine>>) -> Connect {
@@ -65,7 +65,7 @@ pub(super) fn admin_ports(config: &Config) -> BTreeMap<String, u16> {
 
 /// `None`: no collector is configured.
 pub(super) fn collector(config: &Config) -> Result<Option<Collector>, StartError> {
-    let start = |hep: &config::HepAddress| {
+    let start = |hep: &lyncpin_config::HepAddress| {
         let target = (hep.host.clone(), hep.port);
         Collector::start(target, config.node.id, config.trace.hep_shows_numbers).map_err(StartError::Collector)
     };

@@ -5,7 +5,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Instant;
 
-use lyncpin_admin::feature::StartError;
+use lyncpin_config::{Cluster, Config, WithoutQuorum};
+use lyncpin_core::failover::alone::Mode;
+use lyncpin_http::feature::StartError;
 use lyncpin_node::actor::alone::Modes;
 use lyncpin_node::actor::failover::takeover::{self, Stopped, take_over_soon};
 use lyncpin_node::actor::node::Node;
@@ -17,10 +19,8 @@ use lyncpin_node::store::{FencedStore, LocalVoter, MemoryStore, Records};
 use lyncpin_node::supervision::child::Exit;
 use lyncpin_node::supervision::spec::{ChildSpec, Restart};
 use lyncpin_node::transport::PreferredCertificate;
-use lyncpin_proto::config::{Cluster, Config, WithoutQuorum};
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::alone::Mode;
-use lyncpin_site::settings::NodeSettings;
+use lyncpin_ops::settings::NodeSettings;
+use lyncpin_protocol::id::Timestamp;
 use lyncpin_trunk::records::CALL_READER;
 use tokio::sync::watch;
 

@@ -4,12 +4,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use lyncpin_admin::feature::Alerts;
+use lyncpin_core::alert::{Alert, AlertKind};
+use lyncpin_http::feature::Alerts;
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::clock::wall_ms;
 use lyncpin_node::history::{Entry, History, Kind, Query};
 use lyncpin_node::runtime::{polls, spawn_blocking};
-use lyncpin_proto::alert::{Alert, AlertKind};
 use tokio::time::{Instant, sleep};
 
 const WINDOW_MS: u64 = 3_600_000;

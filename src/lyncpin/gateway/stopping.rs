@@ -2,8 +2,8 @@
 
 use std::time::{Duration, Instant};
 
-use lyncpin_node::countdown::StallTimer;
 use lyncpin_node::runtime::spawn_blocking;
+use lyncpin_node::stall_timer::StallTimer;
 use tokio::task::JoinHandle;
 use tokio::time::{sleep, timeout};
 use tracing::{info, warn};

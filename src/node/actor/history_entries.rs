@@ -1,11 +1,11 @@
 //! The actors' entries in the history, in plain words.
 
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::effect::EndReason;
-use lyncpin_proto::machine::profile::is_phone_page;
-use lyncpin_proto::machine::session::Session;
-use lyncpin_proto::sip::Message;
-use lyncpin_proto::text::counted;
+use lyncpin_core::dialog::profile::is_phone_page;
+use lyncpin_core::session::Session;
+use lyncpin_core::session::effect::EndReason;
+use lyncpin_protocol::id::Timestamp;
+use lyncpin_protocol::sip::Message;
+use lyncpin_protocol::text::counted;
 
 use super::node::takeovers::Takeover;
 use crate::actor::node::Node;

@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use actix::{Message, MessageResponse, Recipient};
+use lyncpin_core::failover::server_choice::Presence;
+use lyncpin_core::session::input::{FlowId, Retire};
 use lyncpin_cti::centre::CentreRequest;
 use lyncpin_cti::{LinkFailed, RequestId};
-use lyncpin_proto::csta::{Event, Outcome, Service};
-use lyncpin_proto::id::SessionId;
-use lyncpin_proto::machine::input::{FlowId, Retire};
-use lyncpin_proto::machine::server_choice::Presence;
+use lyncpin_protocol::csta::{Event, Outcome, Service};
+use lyncpin_protocol::id::SessionId;
 use tokio::sync::mpsc;
 
 /// The id under which the test of a phone binds. The phone system itself must confirm its monitors.

@@ -7,27 +7,27 @@
 //!
 //! An import may only point to a lower layer; `tests/tidy/` checks it.
 
-// layer 0
-pub mod messages;
-pub mod tasks;
-// layer 1
-pub mod node;
-// layer 2
-pub mod personal_phone;
-// layer 3
-pub mod history_entries;
-pub mod link;
-pub mod record;
-// layer 4
-pub mod router;
+// layer 7
+pub mod alone;
+// layer 6
+pub mod failover;
 // layer 5
 pub mod flow;
 pub mod hang_watch;
-// layer 6
-pub mod failover;
-pub mod session;
-pub mod worker_threads;
-// layer 7
-pub mod alone;
+// layer 3
+pub mod history_entries;
+pub mod link;
+// layer 0
+pub mod messages;
+// layer 1
+pub mod node;
 pub mod peer_request;
 pub mod peers;
+pub mod record;
+// layer 4
+pub mod router;
+pub mod session;
+pub mod tasks;
+// layer 2
+pub mod user_profile;
+pub mod worker_threads;

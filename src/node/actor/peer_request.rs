@@ -7,8 +7,8 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use bytes::Bytes;
-use lyncpin_proto::id::{SessionId, Timestamp};
-use lyncpin_proto::machine::handover::Report;
+use lyncpin_core::failover::handover::Report;
+use lyncpin_protocol::id::{SessionId, Timestamp};
 use serde::de::{self, DeserializeOwned};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
@@ -148,7 +148,7 @@ pub async fn call<T: DeserializeOwned>(
 
 #[cfg(test)]
 mod tests {
-    use lyncpin_proto::machine::handover::Reachability;
+    use lyncpin_core::failover::handover::Reachability;
 
     use super::*;
 

@@ -7,11 +7,11 @@ use std::sync::{Arc, Weak};
 use bytes::Bytes;
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
-use lyncpin_proto::machine::deadline;
-use lyncpin_proto::machine::effect::NextHop;
-use lyncpin_proto::machine::input::{FlowId, Retire};
-use lyncpin_proto::machine::routing::is_out_of_dialog;
-use lyncpin_proto::sip::Message;
+use lyncpin_core::routing::is_out_of_dialog;
+use lyncpin_core::session::deadline;
+use lyncpin_core::session::effect::NextHop;
+use lyncpin_core::session::input::{FlowId, Retire};
+use lyncpin_protocol::sip::Message;
 use serde::Serialize;
 use serde_json::value::RawValue;
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use actix_rt::{Arbiter, ArbiterHandle};
-use lyncpin_proto::config::files;
+use lyncpin_config::files;
 use tracing::error;
 
 use super::flow;

@@ -7,18 +7,18 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use lyncpin_proto::config::cti::EVERYONE;
-use lyncpin_proto::config::{CallRecords, Config};
-use lyncpin_proto::machine::call_back::{CORRECTION_MS, CallBack, Owner, Shortlist};
-use lyncpin_proto::machine::call_journal::CallResult;
-use lyncpin_proto::machine::device::is_same_number;
-use lyncpin_proto::machine::person_id::{Address, PersonId};
-use lyncpin_proto::machine::personal_phone::UserProfile;
+use lyncpin_config::cti::EVERYONE;
+use lyncpin_config::{CallRecords, Config};
+use lyncpin_core::call_records::call_back::{CORRECTION_MS, CallBack, Owner, Shortlist};
+use lyncpin_core::call_records::call_journal::CallResult;
+use lyncpin_core::numbers::device::is_same_number;
+use lyncpin_core::people::person_id::{Address, PersonId};
+use lyncpin_core::people::user_profile::UserProfile;
 
 use super::privacy::Privacy;
 use super::writer::AT_ONCE;
 use super::{CALL_BACKS, CallFeed, PhoneCall};
-use crate::actor::personal_phone;
+use crate::actor::user_profile;
 use crate::runtime;
 use crate::store::site::{Edit, EditError};
 
@@ -176,7 +176,7 @@ impl CallFeed {
         let mut accounts = BTreeMap::new();
         let Some(person_at) = self.person_at.get() else { return accounts };
         for user in users {
-            let Ok(Some(stored)) = self.records.load::<UserProfile>(&personal_phone::key(user)) else { continue };
+            let Ok(Some(stored)) = self.records.load::<UserProfile>(&user_profile::key(user)) else { continue };
             if let Some(account) = stored.value.domain_owner()
                 && let Some(person) = person_at(&Address::of(user))
                 && stored.value.person.as_ref().is_none_or(|named| *named == person)
@@ -220,7 +220,7 @@ impl CallFeed {
         // Messages get the room first, and then the newest calls.
         pending.sort();
         let mut room = Room::default();
-        for stored in self.records.load_partial::<UserProfile, UserProfile>(personal_phone::PREFIX).flatten() {
+        for stored in self.records.load_partial::<UserProfile, UserProfile>(user_profile::PREFIX).flatten() {
             if let Some(person) = stored.value.person {
                 room.of_page_users.insert(person, Shortlist::default());
             }
@@ -263,8 +263,8 @@ impl Room {
 
 #[cfg(test)]
 pub(super) mod tests {
-    use lyncpin_proto::config::examine;
-    use lyncpin_proto::machine::call_journal::{OpenCall, PartyChange, Source, Whole};
+    use lyncpin_config::examine;
+    use lyncpin_core::call_records::call_journal::{OpenCall, PartyChange, Source, Whole};
 
     use super::*;
     use crate::calls::writer::{Update, journal_key};

@@ -6,8 +6,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::call_journal::{Journal, RECENT_MAX, WEEK_CALLS_MAX, WEEK_MS};
+use lyncpin_core::call_records::call_journal::{Journal, RECENT_MAX, WEEK_CALLS_MAX, WEEK_MS};
+use lyncpin_protocol::id::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::writer::AT_ONCE;
@@ -112,8 +112,8 @@ impl CallFeed {
 
 #[cfg(test)]
 mod tests {
-    use lyncpin_proto::config::{CallRecords, examine};
-    use lyncpin_proto::machine::call_journal::OpenCall;
+    use lyncpin_config::{CallRecords, examine};
+    use lyncpin_core::call_records::call_journal::OpenCall;
 
     use super::super::writer::{Update, journal_key};
     use super::*;

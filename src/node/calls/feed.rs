@@ -4,12 +4,12 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::{Arc, OnceLock};
 
 use arc_swap::ArcSwapOption;
-use lyncpin_proto::config::{CallRecords, Calls, Config};
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::call_journal::{Journal, OpenCall, RECENT_MAX, WEEK_CALLS_MAX};
-use lyncpin_proto::machine::directory::user_hash;
-use lyncpin_proto::machine::monitored_call::MonitoredCall;
-use lyncpin_proto::machine::person_id::{Address, PersonId};
+use lyncpin_config::{CallRecords, Calls, Config};
+use lyncpin_core::call_records::call_journal::{Journal, OpenCall, RECENT_MAX, WEEK_CALLS_MAX};
+use lyncpin_core::call_records::monitored_call::MonitoredCall;
+use lyncpin_core::people::person_id::{Address, PersonId};
+use lyncpin_core::people::user_index::user_hash;
+use lyncpin_protocol::id::Timestamp;
 use parking_lot::Mutex;
 use serde::Deserialize;
 use tokio::sync::broadcast;

@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
-use lyncpin_proto::config::Config;
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::call_journal::{OpenCall, Source};
+use lyncpin_config::Config;
+use lyncpin_core::call_records::call_journal::{OpenCall, Source};
+use lyncpin_protocol::id::Timestamp;
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
@@ -181,7 +181,7 @@ impl CallFeed {
 
 #[cfg(test)]
 mod tests {
-    use lyncpin_proto::machine::call_journal::PhoneCall;
+    use lyncpin_core::call_records::call_journal::PhoneCall;
 
     use super::*;
     use crate::calls::call_backs::tests::feed;

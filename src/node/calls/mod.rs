@@ -21,9 +21,9 @@ mod restore;
 mod upkeep;
 mod writer;
 
-use lyncpin_proto::machine::call_back::CallBack;
-use lyncpin_proto::machine::call_journal::Journal;
-pub use lyncpin_proto::machine::call_journal::{CallEvent, PhoneCall, Stage};
+use lyncpin_core::call_records::call_back::CallBack;
+use lyncpin_core::call_records::call_journal::Journal;
+pub use lyncpin_core::call_records::call_journal::{CallEvent, PhoneCall, Stage};
 use serde::{Deserialize, Serialize};
 
 pub(crate) use self::call_backs::LostCall;

@@ -5,12 +5,12 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::call_back::{CallBack, Closing};
-use lyncpin_proto::machine::call_journal::{Journal, PhoneCall};
-use lyncpin_proto::machine::monitored_call::{
+use lyncpin_core::call_records::call_back::{CallBack, Closing};
+use lyncpin_core::call_records::call_journal::{Journal, PhoneCall};
+use lyncpin_core::call_records::monitored_call::{
     CallBackDecision, Check, LegReport, MonitoredCall, Observer, journal_of_call,
 };
+use lyncpin_protocol::id::Timestamp;
 use parking_lot::Mutex;
 use tracing::warn;
 

@@ -1,10 +1,10 @@
 //! A call event as other programs receive it. docs/reference/call-events.md explains the members.
 
-use lyncpin_proto::machine::call_journal::{CallFailure, CallResult};
-use lyncpin_proto::machine::dial_plan::is_uncertain;
-use lyncpin_proto::machine::directory::UserIndex;
-use lyncpin_proto::machine::phone_book::PhoneBook;
-use lyncpin_proto::machine::tel::Tel;
+use lyncpin_core::call_records::call_journal::{CallFailure, CallResult};
+use lyncpin_core::numbers::dial_plan::is_uncertain;
+use lyncpin_core::numbers::tel::Tel;
+use lyncpin_core::people::phone_book::PhoneBook;
+use lyncpin_core::people::user_index::UserIndex;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use utoipa::ToSchema;
@@ -160,9 +160,9 @@ fn timestamp(at_ms: u64) -> String {
 
 #[cfg(test)]
 mod tests {
-    use lyncpin_proto::machine::directory::Appearance;
-    use lyncpin_proto::machine::phone_book::Contact;
-    use lyncpin_proto::machine::user_list::Person;
+    use lyncpin_core::people::phone_book::Contact;
+    use lyncpin_core::people::user_index::Appearance;
+    use lyncpin_core::people::user_list::Person;
 
     use super::*;
     use crate::calls::Stage;

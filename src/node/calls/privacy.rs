@@ -1,8 +1,8 @@
 //! How much of an ended call is kept, and for how long.
 
-use lyncpin_proto::config::{CallRecords, Config};
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::tel::Tel;
+use lyncpin_config::{CallRecords, Config};
+use lyncpin_core::numbers::tel::Tel;
+use lyncpin_protocol::id::Timestamp;
 
 use super::PhoneCall;
 use crate::trace::strictly_masked;

@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
 
-use lyncpin_proto::machine::call_journal::Journal;
-use lyncpin_proto::machine::restore::{Skip, Tally};
-use lyncpin_proto::machine::transaction::fingerprint;
+use lyncpin_core::call_records::call_journal::Journal;
+use lyncpin_core::restore::{Skip, Tally};
+use lyncpin_protocol::sip::transaction::fingerprint;
 
 use super::earlier::EarlierCalls;
 use super::{CallFeed, JOURNALS, PhoneCall};
@@ -118,8 +118,8 @@ impl CallFeed {
 mod tests {
     use std::ops::Range;
 
-    use lyncpin_proto::config::examine;
-    use lyncpin_proto::machine::call_journal::OpenCall;
+    use lyncpin_config::examine;
+    use lyncpin_core::call_records::call_journal::OpenCall;
 
     use super::super::earlier;
     use super::super::writer::{Update, journal_key};

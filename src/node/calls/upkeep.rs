@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::call_journal::Journal;
+use lyncpin_core::call_records::call_journal::Journal;
+use lyncpin_protocol::id::Timestamp;
 use tokio::time::sleep;
 use tracing::debug;
 

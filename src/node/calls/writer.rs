@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use lyncpin_cluster::backoff::Backoff;
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::call_journal::{Journal, OpenCall};
-use lyncpin_proto::machine::directory::Appearance;
-use lyncpin_proto::machine::monitored_call::{Check, Draft, Ledger, LegReport, journal_of_call};
+use lyncpin_core::call_records::call_journal::{Journal, OpenCall};
+use lyncpin_core::call_records::monitored_call::{Check, Draft, Ledger, LegReport, journal_of_call};
+use lyncpin_core::people::user_index::Appearance;
+use lyncpin_protocol::id::Timestamp;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 use tokio::time::sleep;

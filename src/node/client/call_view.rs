@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use lyncpin_proto::csta::{
+use lyncpin_core::call_records::call_journal::is_answered_elsewhere;
+use lyncpin_core::numbers::device::is_address;
+use lyncpin_protocol::csta::{
     ConnectionId, ConnectionListItem, DeviceRef, Event, EventBody, FORWARDING_TYPES, LocalState, Service,
 };
-use lyncpin_proto::machine::call_journal::is_answered_elsewhere;
-use lyncpin_proto::machine::device::is_address;
 use serde::Serialize;
 
 /// Limit of stored ended calls. They show that an event arrived after its call had ended.

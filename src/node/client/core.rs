@@ -3,8 +3,8 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use lyncpin_proto::csta::{self, Event, Outcome, Payload, Service};
-use lyncpin_proto::sip::{CSeq, Message};
+use lyncpin_protocol::csta::{self, Event, Outcome, Payload, Service};
+use lyncpin_protocol::sip::{CSeq, Message};
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 

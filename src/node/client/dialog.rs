@@ -5,7 +5,7 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use lyncpin_proto::sip::{Headers, Message};
+use lyncpin_protocol::sip::{Headers, Message};
 
 use super::{UserOptions, Violation};
 

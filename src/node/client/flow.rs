@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use lyncpin_cluster::backoff::Backoff;
-use lyncpin_proto::sip::Message;
-use lyncpin_proto::sip::stream::Limits;
+use lyncpin_protocol::sip::Message;
+use lyncpin_protocol::sip::stream::Limits;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::mpsc;
 
@@ -28,7 +28,7 @@ pub enum FlowEnd {
     #[error("connection: {0}")]
     Broken(#[from] io::Error),
     #[error("the gateway's bytes are not SIP: {0}")]
-    NotSip(#[from] lyncpin_proto::sip::stream::FrameError),
+    NotSip(#[from] lyncpin_protocol::sip::stream::FrameError),
 }
 
 /// The effects of a received message on its flow.

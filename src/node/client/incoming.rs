@@ -1,7 +1,7 @@
 //! Handles the gateway's requests, most of which are events.
 
-use lyncpin_proto::csta::{self, Event, EventBody, Outcome, Payload, Service};
-use lyncpin_proto::sip::{Message, StartLine, reason_of};
+use lyncpin_protocol::csta::{self, Event, EventBody, Outcome, Payload, Service};
+use lyncpin_protocol::sip::{Message, StartLine, reason_of};
 use tokio::time::Instant;
 
 use super::call_view::UnexpectedEvent;

@@ -6,8 +6,8 @@ use std::time::Duration;
 use std::{fmt, io};
 
 use futures_util::future::BoxFuture;
-use lyncpin_proto::sip::Message;
-use lyncpin_proto::sip::stream::Limits;
+use lyncpin_protocol::sip::Message;
+use lyncpin_protocol::sip::stream::Limits;
 use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use lyncpin_proto::csta::{ConnectionId, FORWARDING_TYPES, Failure, Outcome, Service};
+use lyncpin_protocol::csta::{ConnectionId, FORWARDING_TYPES, Failure, Outcome, Service};
 
 use super::{CallView, RccUser, dialog};
 

@@ -3,10 +3,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_proto::csta::{self, Failure, Features, MonitorObject, Outcome, Payload, Service};
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::{deadline, server_choice};
-use lyncpin_proto::sip::{Message, StartLine};
+use lyncpin_core::failover::server_choice;
+use lyncpin_core::session::deadline;
+use lyncpin_protocol::csta::{self, Failure, Features, MonitorObject, Outcome, Payload, Service};
+use lyncpin_protocol::id::Timestamp;
+use lyncpin_protocol::sip::{Message, StartLine};
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Notify;
 use tokio::time::{Instant, timeout_at};
@@ -368,7 +369,7 @@ fn finish(
     is_repeat: bool,
 ) -> Result<Exchange, Unanswered> {
     match &message.start {
-        lyncpin_proto::sip::StartLine::Response { status, reason } if *status >= 300 => {
+        lyncpin_protocol::sip::StartLine::Response { status, reason } if *status >= 300 => {
             let retry_after_s = message
                 .headers
                 .get("Retry-After")

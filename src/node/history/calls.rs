@@ -2,8 +2,8 @@
 //!
 //! Every node records every call, so that a lost node hides none. A reader of both histories keeps one entry for each id.
 
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::call_journal::{CallFailure, CallResult};
+use lyncpin_core::call_records::call_journal::{CallFailure, CallResult};
+use lyncpin_protocol::id::Timestamp;
 use serde_json::json;
 use tokio::sync::broadcast::error::RecvError;
 use tracing::warn;
@@ -128,7 +128,7 @@ fn failure_words(failure: CallFailure) -> &'static str {
 
 #[cfg(test)]
 mod tests {
-    use lyncpin_proto::machine::call_journal::Whole;
+    use lyncpin_core::call_records::call_journal::Whole;
 
     use super::*;
 

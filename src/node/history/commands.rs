@@ -1,9 +1,9 @@
 //! Records a user's command that has failed, with the error that the client got.
 
-use lyncpin_proto::csta::{Failure, Service};
-use lyncpin_proto::machine::effect::CommandError;
-use lyncpin_proto::machine::profile::is_phone_page;
-use lyncpin_proto::machine::session::Session;
+use lyncpin_core::dialog::profile::is_phone_page;
+use lyncpin_core::session::Session;
+use lyncpin_core::session::effect::CommandError;
+use lyncpin_protocol::csta::{Failure, Service};
 
 use super::entry::{Entry, Kind};
 use crate::actor::node::Node;

@@ -3,7 +3,7 @@
 use std::cell::RefCell;
 use std::collections::HashMap;
 
-use lyncpin_proto::machine::phone_book::Search;
+use lyncpin_core::people::phone_book::Search;
 use memchr::memmem::Finder;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;

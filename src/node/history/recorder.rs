@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
-use lyncpin_proto::config::{self, CallRecords, files};
+use lyncpin_config::{CallRecords, files};
 use parking_lot::{Condvar, Mutex, MutexGuard};
 
 use super::entry::{Entry, Filter, Kind, Query};
@@ -108,7 +108,7 @@ impl Shared {
 
 impl History {
     /// `folder`: does not have to exist. `None`: the latest entries stay in memory, as for a demo.
-    pub fn open(config: &config::History, folder: Option<PathBuf>) -> Self {
+    pub fn open(config: &lyncpin_config::History, folder: Option<PathBuf>) -> Self {
         let limits = Limits { days_max: config.days_max.into(), bytes_max: config.bytes_max as u64 };
         let folder = if limits.days_max > 0 { folder } else { None };
         let mut inner = Inner { is_closed: limits.days_max == 0, ..Inner::default() };

@@ -7,7 +7,7 @@ use std::io;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::Path;
 
-use lyncpin_proto::config::write_private;
+use lyncpin_config::write_private;
 
 use super::entry::{Entry, Filter};
 use super::log::{self, DAY_MS, Limits, Segment};

@@ -2,13 +2,11 @@ use std::fs;
 use std::path::Path;
 use std::time::Duration;
 
-use lyncpin_proto::config;
-
 use super::figures::{Figures, SLOTS, Slot};
 use super::*;
 
-fn open(folder: &Path, change: impl FnOnce(&mut config::History)) -> History {
-    let mut config = config::History::default();
+fn open(folder: &Path, change: impl FnOnce(&mut lyncpin_config::History)) -> History {
+    let mut config = lyncpin_config::History::default();
     change(&mut config);
     History::open(&config, Some(folder.to_owned()))
 }
@@ -145,14 +143,14 @@ fn an_entry_is_found_by_each_name_that_it_shows() {
 #[test]
 fn the_other_party_is_stored_as_the_configuration_allows() {
     let stored = |calls| {
-        let history = History::open(&config::History { calls, ..config::History::default() }, None);
+        let history = History::open(&lyncpin_config::History { calls, ..lyncpin_config::History::default() }, None);
         let call = of_user(Kind::Call, "alice");
         history.record_call(Entry { number: "tel:+14255550102;ext=5102".into(), name: "Bob".into(), ..call }, 0);
         Vec::from_iter(history.select(&Query::default()).unwrap().into_iter().map(|entry| [entry.number, entry.name]))
     };
-    assert_eq!(stored(config::CallRecords::Off), [[""; 2]; 0]);
-    assert_eq!(stored(config::CallRecords::Masked), [["+xxxxxxxxxxx;ext=xx02", ""]]);
-    assert_eq!(stored(config::CallRecords::Full), [["+14255550102;ext=5102", "Bob"]]);
+    assert_eq!(stored(lyncpin_config::CallRecords::Off), [[""; 2]; 0]);
+    assert_eq!(stored(lyncpin_config::CallRecords::Masked), [["+xxxxxxxxxxx;ext=xx02", ""]]);
+    assert_eq!(stored(lyncpin_config::CallRecords::Full), [["+14255550102;ext=5102", "Bob"]]);
 }
 
 #[test]
@@ -243,7 +241,7 @@ fn days_and_space_are_bounded_and_the_oldest_entries_are_deleted_first() {
 
 #[test]
 fn a_refusal_that_repeats_is_recorded_once_and_another_one_is_too() {
-    let history = History::open(&config::History::default(), None);
+    let history = History::open(&lyncpin_config::History::default(), None);
     for reason in ["line_unknown", "line_unknown", "user_unknown", "line_unknown"] {
         history.record(Entry { reason: reason.into(), ..of_user(Kind::Refusal, "dave") });
     }

@@ -6,7 +6,7 @@ use std::io::{self, IsTerminal, Write};
 use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 
-use lyncpin_proto::config::{Log, LogFormat};
+use lyncpin_config::{Log, LogFormat};
 use parking_lot::{Mutex, MutexGuard};
 use tracing::warn;
 use tracing_subscriber::layer::SubscriberExt;
@@ -25,19 +25,17 @@ const FILTER_BYTES_MAX: usize = 1_024;
 
 /// The crate of each module that logs. A filter names the module as `lyncpin::actor`, but its log target is
 /// `lyncpin_node::actor`. A module with the name of its crate is that crate's root.
-const CRATES: [(&str, &str); 9] = [
-    ("admin", "admin feature"),
+const CRATES: [(&str, &str); 10] = [
     ("cti", "cti"),
+    ("http", "http"),
     ("integrations", "mail teams watches webhooks"),
     ("lab", "lab"),
     ("node", "actor calls client history logging store supervision trace transport"),
+    ("ops", "backup failover_test page_certificate phone_check restart_lock settings setup virtual_ip"),
+    ("people", "accounts active_directory contacts files migration phone_book registry sign_on user_list"),
+    ("phone_page", "phone_page"),
     ("presence", "presence"),
-    (
-        "site",
-        "accounts backup migration page_certificate pair_address people phone_check phone_page settings setup sign_on",
-    ),
     ("trunk", "trunk"),
-    ("users", "users"),
 ];
 
 /// One for the process, as there is one standard error.

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use lyncpin_cluster::mutant::{Mutant, mutant};
 use lyncpin_cluster::{Body, SITE, Snapshot};
-use lyncpin_proto::id::CALL_PREFIX;
-use lyncpin_proto::machine::alone::RecordKind;
+use lyncpin_core::failover::alone::RecordKind;
+use lyncpin_protocol::id::CALL_PREFIX;
 use parking_lot::RwLock;
 
 use super::{Change, Command, CommitError, FencedStore, Member, MemoryStore, Pending, Record, Reply, Watch};

@@ -3,8 +3,8 @@
 //! Both are stored, so neither ever changes, and the byte of a removed kind is not used again. The compiler refuses a
 //! byte that occurs twice.
 
-use lyncpin_proto::config::site::Version;
-use lyncpin_proto::machine::api_token::Tokens;
+use lyncpin_config::site::Version;
+use lyncpin_core::people::api_token::Tokens;
 
 use super::RecordBody;
 
@@ -44,7 +44,7 @@ kinds! {
     AddressRecord = 31 at "site/people/",
     PresencePerson = 40 at "site/presence/people/",
     PresenceSeat = 41 at "site/presence/node",
-    TrunkCall = 42 at lyncpin_proto::id::CALL_PREFIX,
+    TrunkCall = 42 at lyncpin_protocol::id::CALL_PREFIX,
     TrunkSeat = 43 at "site/trunk/",
     Removal = 60 at "site/removed/",
     StoreMark = 61 at "site/backup/store",

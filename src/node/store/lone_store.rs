@@ -1,14 +1,13 @@
 //! The store of a node that runs alone: all records in memory, and those of the whole site also in a file.
 
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
+use std::{fs, io};
 
 use lyncpin_cluster::{SITE, backup};
-use lyncpin_proto::config::{files, write_private_with};
+use lyncpin_config::{files, write_private_with};
 use tokio::runtime::Handle;
 use tokio::sync::Mutex;
 use tokio::time::{Instant, sleep, sleep_until};

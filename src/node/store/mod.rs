@@ -10,9 +10,9 @@ pub mod lone_store;
 pub mod pair_clock;
 mod parts;
 pub mod removals;
+pub mod resolve;
 pub mod rewrite;
 pub(crate) mod setting_changes;
-pub mod settle;
 pub mod site;
 #[cfg(test)]
 mod tests;

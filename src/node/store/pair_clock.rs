@@ -1,12 +1,12 @@
 //! This process's clock for the pair's time, and the last readings of the other machines' clocks.
-//! [`pair_time`](lyncpin_proto::machine::pair_time) has the decisions.
+//! [`pair_time`](lyncpin_core::failover::pair_time) has the decisions.
 
 use std::time::Duration;
 
 use lyncpin_cluster::mutant::{Mutant, mutant};
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::pair_time::{self, AGREE_MS, ClockSync, Clocks};
-use lyncpin_proto::machine::session::Session;
+use lyncpin_core::failover::pair_time::{self, AGREE_MS, ClockSync, Clocks};
+use lyncpin_core::session::Session;
+use lyncpin_protocol::id::Timestamp;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep};

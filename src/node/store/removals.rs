@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use lyncpin_proto::machine::transaction::fingerprint;
+use lyncpin_protocol::sip::transaction::fingerprint;
 use serde::{Deserialize, Serialize};
 
 use super::kinds::RecordType;

@@ -10,7 +10,7 @@ use serde_json::{Serializer, Value};
 
 use super::{Record, RecordBody, Records, Unknown, part_of};
 
-/// Writes JSON in which every [`Timestamp`](lyncpin_proto::id::Timestamp) is later by these milliseconds.
+/// Writes JSON in which every [`Timestamp`](lyncpin_protocol::id::Timestamp) is later by these milliseconds.
 struct ShiftTimes(i64);
 
 impl Formatter for ShiftTimes {
@@ -50,7 +50,7 @@ pub(crate) fn edit_json(
 
 #[cfg(test)]
 mod tests {
-    use lyncpin_proto::id::Timestamp;
+    use lyncpin_protocol::id::Timestamp;
 
     use super::*;
 

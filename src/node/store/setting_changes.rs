@@ -5,7 +5,7 @@
 use std::sync::Arc;
 
 use lyncpin_cti::SettingChange;
-use lyncpin_proto::id::Timestamp;
+use lyncpin_protocol::id::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::kinds::RecordType;
@@ -73,7 +73,7 @@ pub(crate) async fn tick_off(
 
 #[cfg(test)]
 mod tests {
-    use lyncpin_proto::csta::Service;
+    use lyncpin_protocol::csta::Service;
 
     use super::*;
     use crate::store::MemoryStore;

@@ -8,7 +8,7 @@ use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use lyncpin_proto::sip::Message;
+use lyncpin_protocol::sip::Message;
 use tracing::{info, warn};
 
 use super::Ends;

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use lyncpin_config::Cti;
 use lyncpin_cti::recording::{Entry, Kind, RECORDING_BYTES_MAX, Recorder};
-use lyncpin_proto::config::Cti;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout_at};
 

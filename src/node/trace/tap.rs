@@ -7,11 +7,11 @@ use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
+use lyncpin_core::people::user_index::address_of_record;
 use lyncpin_cti::recording::Kind;
-use lyncpin_proto::csta;
-use lyncpin_proto::id::SessionId;
-use lyncpin_proto::machine::directory::address_of_record;
-use lyncpin_proto::sip::Message;
+use lyncpin_protocol::csta;
+use lyncpin_protocol::id::SessionId;
+use lyncpin_protocol::sip::Message;
 use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
@@ -398,7 +398,7 @@ fn summary(message: &Message) -> String {
         (Some(method), _) => method.to_owned(),
         (None, status) => {
             let status = status.unwrap_or_default();
-            format!("{status} {} to {method}", lyncpin_proto::sip::reason_of(status))
+            format!("{status} {} to {method}", lyncpin_protocol::sip::reason_of(status))
         }
     };
     if !message.body.is_empty()

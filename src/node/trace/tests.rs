@@ -2,8 +2,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use lyncpin_proto::id::SessionId;
-use lyncpin_proto::sip::Message;
+use lyncpin_protocol::id::SessionId;
+use lyncpin_protocol::sip::Message;
 
 use super::*;
 

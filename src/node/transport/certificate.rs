@@ -3,7 +3,7 @@
 use std::fmt;
 use std::path::Path;
 
-use lyncpin_proto::config::{files, pem};
+use lyncpin_config::{files, pem};
 use x509_parser::extensions::{GeneralName, ParsedExtension};
 use x509_parser::prelude::{FromDer, X509Certificate};
 use x509_parser::public_key::PublicKey;

@@ -1,15 +1,14 @@
 //! TLS to one configured server, with its authority in a file. Our own certificate is needed only if the server
 //! requests one.
 
-use std::fmt;
 use std::hash::{DefaultHasher, Hash, Hasher};
-use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::{fmt, io};
 
 use arc_swap::ArcSwap;
 use lyncpin_cluster::peer::crypto_provider;
-use lyncpin_proto::config::{files, pem};
+use lyncpin_config::{files, pem};
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::client::{Resumption, WantsClientCert, WebPkiServerVerifier};
 use rustls::crypto::{WebPkiSupportedAlgorithms, verify_tls12_signature, verify_tls13_signature};

@@ -13,7 +13,7 @@ use hyper::client::conn::http1::{SendRequest, handshake};
 use hyper::header::{DATE, HOST, HeaderName, LOCATION, PROXY_AUTHORIZATION, RETRY_AFTER, USER_AGENT};
 use hyper::{Method, Request, StatusCode};
 use hyper_util::rt::TokioIo;
-use lyncpin_proto::config::{HttpUrl, Proxy, SecretError};
+use lyncpin_config::{HttpUrl, Proxy, SecretError};
 use parking_lot::Mutex;
 use rustls::pki_types::ServerName;
 use time::OffsetDateTime;

@@ -6,7 +6,7 @@ use std::io;
 use std::sync::Arc;
 
 use arc_swap::ArcSwapOption;
-use lyncpin_proto::config::{LastGood, files};
+use lyncpin_config::{LastGood, files};
 use tokio::net::TcpStream;
 
 use super::tls::Pending;

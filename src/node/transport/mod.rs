@@ -36,7 +36,7 @@ mod tls;
 mod trust;
 mod verifier;
 
-pub use lyncpin_proto::config::Network;
+pub use lyncpin_config::Network;
 
 pub use certificate::{CertificateFacts, ClientPurpose};
 pub use cipher_suites::{OLD_CIPHER_SUITES, has_hung_up, has_no_common_suite};

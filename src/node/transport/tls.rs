@@ -12,7 +12,7 @@ use arc_swap::{ArcSwap, ArcSwapOption};
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use lyncpin_cluster::peer::crypto_provider;
-use lyncpin_proto::config::pem;
+use lyncpin_config::pem;
 use parking_lot::Mutex;
 use rustls::client::verify_server_name;
 use rustls::pki_types::pem::PemObject;

@@ -11,8 +11,10 @@ pub mod pool;
 pub mod rules;
 pub mod sync;
 
-pub use lyncpin_proto::lync_presence::{LyncPresence, document};
-pub use lyncpin_proto::machine::centre::CentreStatus;
+pub use lyncpin_core::people::centre::CentreStatus;
+pub use lyncpin_core::people::lync_presence::LyncPresence;
+
+pub use crate::document;
 
 /// The cause of a presence that Lync shows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

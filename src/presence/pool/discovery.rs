@@ -4,8 +4,8 @@ use std::io;
 use std::net::{IpAddr, SocketAddr};
 
 use lyncpin_cluster::dns::DnsError;
+use lyncpin_config::{Host, PresencePool};
 use lyncpin_node::transport::{Connector, NamePattern, Stream, lookup_srv};
-use lyncpin_proto::config::{Host, PresencePool};
 use parking_lot::{Mutex, MutexGuard};
 
 use crate::machine::pool::Server;

@@ -8,13 +8,13 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
+use lyncpin_config::{Presence, PresencePool};
+use lyncpin_core::people::centre::CentreStatus;
+use lyncpin_core::people::user_index::{Appearance, UserIndex};
+use lyncpin_core::session::Session;
 use lyncpin_cti::centre::{CentreAccount, CentreBoard, CentreReport, CentreRequest};
 use lyncpin_node::clock::Clock;
 use lyncpin_node::store::{Claims, MemoryStore, RecordBody, Records};
-use lyncpin_proto::config::{Presence, PresencePool};
-use lyncpin_proto::machine::centre::CentreStatus;
-use lyncpin_proto::machine::directory::{Appearance, UserIndex};
-use lyncpin_proto::machine::session::Session;
 use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc::{Receiver, Sender};
 use tokio::sync::watch;

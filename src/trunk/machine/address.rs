@@ -1,11 +1,11 @@
 //! Addresses and numbers: how each side writes the same person, and where a message goes.
 
-use lyncpin_proto::config::{Network, TrunkPeer};
-use lyncpin_proto::machine::dial_plan::By;
-use lyncpin_proto::machine::effect::NextHop;
-use lyncpin_proto::machine::number::Numbers;
-use lyncpin_proto::machine::tel::Tel;
-use lyncpin_proto::sip::{Message, NameAddr, Uri, dialog, transaction};
+use lyncpin_config::{Network, TrunkPeer};
+use lyncpin_core::numbers::dial_plan::By;
+use lyncpin_core::numbers::number::Numbers;
+use lyncpin_core::numbers::tel::Tel;
+use lyncpin_core::session::effect::NextHop;
+use lyncpin_protocol::sip::{Message, NameAddr, Uri, dialog, transaction};
 
 use super::identity::is_anonymous;
 use super::key::unescaped;
@@ -56,7 +56,7 @@ impl<'s> LocalAddress<'s> {
 /// a proxy has sent it back.
 pub(super) fn is_loop(invite: &Message, settings: &Settings) -> bool {
     let user = invite.request_uri().and_then(|uri| Uri::parse(uri).ok()).map(|uri| loop_mark(&uri.user));
-    invite.headers.values("Via").filter_map(|via| lyncpin_proto::sip::Via::parse(via).ok()).any(|via| {
+    invite.headers.values("Via").filter_map(|via| lyncpin_protocol::sip::Via::parse(via).ok()).any(|via| {
         let is_ours = [&settings.tcp, &settings.tls].iter().any(|local| via.sent_by.eq_ignore_ascii_case(local));
         let mark = via.branch.as_deref().and_then(|branch| branch.rsplit_once('.')).map(|(_, mark)| mark.to_owned());
         is_ours && mark.is_some() && mark == user
@@ -65,7 +65,7 @@ pub(super) fn is_loop(invite: &Message, settings: &Settings) -> bool {
 
 /// The last part of a branch: the number that the INVITE asks for.
 pub(super) fn loop_mark(user: &str) -> String {
-    format!("{:08x}", lyncpin_proto::machine::transaction::fingerprint(user.as_bytes()) as u32)
+    format!("{:08x}", lyncpin_protocol::sip::transaction::fingerprint(user.as_bytes()) as u32)
 }
 
 /// From or To without tag, epid and other parameters.

@@ -1,7 +1,7 @@
 //! A person whose Lync client and desk phone ring for the same call has one call, not two: if it is answered in Lync,
 //! the desk phone has not missed it.
 
-use lyncpin_proto::sip::{Message, Uri};
+use lyncpin_protocol::sip::{Message, Uri};
 
 use super::setup::Origin;
 use super::step::Step;

@@ -1,8 +1,8 @@
 //! An INVITE of ours that asks one peer for a new dialog (RFC 3261 §13.2, §17.1.1).
 
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::transaction::timeout_at;
-use lyncpin_proto::sip::{Message, NameAddr, Uri, transaction};
+use lyncpin_core::dialog::transaction::timeout_at;
+use lyncpin_protocol::id::Timestamp;
+use lyncpin_protocol::sip::{Message, NameAddr, Uri, transaction};
 use serde::{Deserialize, Serialize};
 
 use super::address::{LocalAddress, hop, loop_mark};

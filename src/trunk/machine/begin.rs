@@ -1,10 +1,10 @@
 //! The first INVITE of a call: refused at once, or the beginning of the record.
 
-use lyncpin_proto::machine::input::FlowId;
-use lyncpin_proto::machine::session_timer::RequestedTimer;
-use lyncpin_proto::machine::tel::Tel;
-use lyncpin_proto::machine::transaction::timeout_at;
-use lyncpin_proto::sip::{Message, Uri, dialog, transaction};
+use lyncpin_core::dialog::session_timer::RequestedTimer;
+use lyncpin_core::dialog::transaction::timeout_at;
+use lyncpin_core::numbers::tel::Tel;
+use lyncpin_core::session::input::FlowId;
+use lyncpin_protocol::sip::{Message, Uri, dialog, transaction};
 
 use super::address::{LocalAddress, is_loop};
 use super::attempt::Stage;

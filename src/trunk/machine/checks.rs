@@ -13,9 +13,9 @@
 //!
 //! The same happens after a planned switchover, so one doubtful response never ends a call.
 
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::rules::TIMER_F_MS;
-use lyncpin_proto::sip::{Message, StartLine};
+use lyncpin_core::session::config::TIMER_F_MS;
+use lyncpin_protocol::id::Timestamp;
+use lyncpin_protocol::sip::{Message, StartLine};
 use serde::{Deserialize, Serialize};
 
 use super::attempt::Stage;

@@ -1,7 +1,7 @@
 //! The status that the caller receives for a failed call, and whether another peer is tried first.
 
-use lyncpin_proto::config::{Trunk, TrunkCode};
-use lyncpin_proto::sip::Message;
+use lyncpin_config::{Trunk, TrunkCode};
+use lyncpin_protocol::sip::Message;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum FailureAction {

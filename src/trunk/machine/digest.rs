@@ -6,8 +6,8 @@
 //!
 //! The password is in [`super::Peers`], never in a record. Each request is first sent without credentials.
 
-use lyncpin_proto::config::Secret;
-use lyncpin_proto::sip::Message;
+use lyncpin_config::Secret;
+use lyncpin_protocol::sip::Message;
 use rsip::headers::auth::{Algorithm, AuthQop};
 use rsip::headers::typed::Tokenize;
 use rsip::headers::typed::tokenizers::AuthTokenizer;

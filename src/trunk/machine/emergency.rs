@@ -1,7 +1,7 @@
 //! Emergency calls. No limit refuses one, and no timer of the gateway ends one: only a party does.
 
-use lyncpin_proto::machine::tel::Tel;
-use lyncpin_proto::sip::{Message, Uri};
+use lyncpin_core::numbers::tel::Tel;
+use lyncpin_protocol::sip::{Message, Uri};
 
 use super::step::Step;
 use super::{Call, Settings, begins_call};

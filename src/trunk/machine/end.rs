@@ -1,7 +1,7 @@
 //! The end of a call on each side (RFC 3261 §15).
 
-use lyncpin_proto::machine::transaction::timeout_at;
-use lyncpin_proto::sip::Message;
+use lyncpin_core::dialog::transaction::timeout_at;
+use lyncpin_protocol::sip::Message;
 
 use super::leg::{Leg, State};
 use super::pending::Served;

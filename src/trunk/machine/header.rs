@@ -4,8 +4,8 @@
 
 use std::ops::RangeInclusive;
 
-use lyncpin_proto::config::TrunkPeer;
-use lyncpin_proto::sip::{Message, Uri, long_form};
+use lyncpin_config::TrunkPeer;
+use lyncpin_protocol::sip::{Message, Uri, long_form};
 
 use super::identity::{self, Parties, SENDER};
 use super::key::unescaped;

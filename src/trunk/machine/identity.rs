@@ -1,7 +1,7 @@
 //! Headers that name a party: who calls, answers, forwards or transfers, and whether the number is withheld.
 
-use lyncpin_proto::config::TrunkPeer;
-use lyncpin_proto::sip::{Message, NameAddr, Uri};
+use lyncpin_config::TrunkPeer;
+use lyncpin_protocol::sip::{Message, NameAddr, Uri};
 
 use super::address::{LocalAddress, caller, calling, host_text, subscriber};
 use super::{Settings, Side};

@@ -1,7 +1,7 @@
 //! How a message finds its call, and the names that a call gives to its dialogs and transactions.
 
-use lyncpin_proto::machine::transaction::fingerprint;
-use lyncpin_proto::sip::{Message, NameAddr, Uri};
+use lyncpin_protocol::sip::transaction::fingerprint;
+use lyncpin_protocol::sip::{Message, NameAddr, Uri};
 use percent_encoding::percent_decode_str;
 use serde::{Deserialize, Serialize};
 

@@ -1,10 +1,10 @@
 //! One dialog of a call (RFC 3261 §12), in either role.
 
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::session_timer::{Agreed, Refresher};
-use lyncpin_proto::machine::transaction::{CSeqOrder, RemoteCSeq};
-use lyncpin_proto::sip::Message;
-use lyncpin_proto::sip::dialog::{self, DialogId, Request};
+use lyncpin_core::dialog::session_timer::{Agreed, Refresher};
+use lyncpin_core::dialog::transaction::{CSeqOrder, RemoteCSeq};
+use lyncpin_protocol::id::Timestamp;
+use lyncpin_protocol::sip::Message;
+use lyncpin_protocol::sip::dialog::{self, DialogId, Request};
 use serde::{Deserialize, Serialize};
 
 use super::address::{LocalAddress, bare};
@@ -159,7 +159,7 @@ impl Leg {
     /// The caller's side of the dialog that a response to our INVITE begins (RFC 3261 §12.1.2).
     pub fn of_called(no: u32, peer: (&str, Side), invite: &Message, response: &Message, now: Timestamp) -> Self {
         let text = |name: &str| bare(invite.headers.get(name).unwrap_or_default());
-        let tag = |address: Result<lyncpin_proto::sip::NameAddr, _>| {
+        let tag = |address: Result<lyncpin_protocol::sip::NameAddr, _>| {
             address.ok().and_then(|address| address.tag().map(str::to_owned)).unwrap_or_default()
         };
         let mut leg = Self {

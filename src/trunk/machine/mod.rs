@@ -41,14 +41,14 @@ mod transfer;
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use lyncpin_proto::config::site::Sealed;
-use lyncpin_proto::config::{self, TrunkSide};
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::effect::NextHop;
-use lyncpin_proto::machine::input::FlowId;
-use lyncpin_proto::machine::rules::SessionConfig;
-use lyncpin_proto::machine::session_timer::{Agreed, Refresher};
-use lyncpin_proto::sip::Message;
+use lyncpin_config::TrunkSide;
+use lyncpin_config::site::Sealed;
+use lyncpin_core::dialog::session_timer::{Agreed, Refresher};
+use lyncpin_core::session::config::SessionConfig;
+use lyncpin_core::session::effect::NextHop;
+use lyncpin_core::session::input::FlowId;
+use lyncpin_protocol::id::Timestamp;
+use lyncpin_protocol::sip::Message;
 use serde::{Deserialize, Serialize};
 
 pub use self::begin::Begun;
@@ -84,7 +84,7 @@ impl From<TrunkSide> for Side {
 /// Settings that change only with the configuration.
 #[derive(Clone, Debug)]
 pub struct Settings {
-    pub trunk: config::Trunk,
+    pub trunk: lyncpin_config::Trunk,
     pub session_config: Arc<SessionConfig>,
     /// Host and port of our Via and Contact towards peers without TLS: `gw.contoso.com:5066`.
     pub tcp: String,

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
-use lyncpin_proto::config::Secret;
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::transaction::fingerprint;
-use lyncpin_proto::sip::Message;
+use lyncpin_config::Secret;
+use lyncpin_protocol::id::Timestamp;
+use lyncpin_protocol::sip::Message;
+use lyncpin_protocol::sip::transaction::fingerprint;
 
 use super::step::Step;
 use super::{Call, Settings, Side};

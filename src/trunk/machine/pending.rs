@@ -1,10 +1,10 @@
 //! Requests of a peer that the gateway has to answer, and the responses that the peer has to confirm.
 
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::input::FlowId;
-use lyncpin_proto::machine::transaction::{Retransmission, timeout_at};
-pub(super) use lyncpin_proto::sip::transaction::response_again as answer_to;
-use lyncpin_proto::sip::{Message, reason_of, transaction};
+use lyncpin_core::dialog::transaction::{Retransmission, timeout_at};
+use lyncpin_core::session::input::FlowId;
+use lyncpin_protocol::id::Timestamp;
+pub(super) use lyncpin_protocol::sip::transaction::response_again as answer_to;
+use lyncpin_protocol::sip::{Message, reason_of, transaction};
 use serde::{Deserialize, Serialize};
 
 use super::leg::{Offer, Timer};

@@ -1,7 +1,7 @@
 //! Session refreshes (RFC 4028 §7.4), and other requests that only ask a peer whether it still has the call.
 
-use lyncpin_proto::machine::rules::TIMER_F_MS;
-use lyncpin_proto::sip::Message;
+use lyncpin_core::session::config::TIMER_F_MS;
+use lyncpin_protocol::sip::Message;
 
 use super::header;
 use super::identity::SENDER;

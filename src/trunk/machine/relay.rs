@@ -1,8 +1,8 @@
 //! Requests and responses in a dialog that pass from one side to the other.
 
-use lyncpin_proto::machine::input::FlowId;
-use lyncpin_proto::machine::session_timer::RequestedTimer;
-use lyncpin_proto::sip::Message;
+use lyncpin_core::dialog::session_timer::RequestedTimer;
+use lyncpin_core::session::input::FlowId;
+use lyncpin_protocol::sip::Message;
 
 use super::address::LocalAddress;
 use super::attempt::companion;

@@ -1,9 +1,9 @@
 //! Time, lost connections, and the continuation on another node.
 
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::rules::TIMER_F_MS;
-use lyncpin_proto::sip::Message;
-use lyncpin_proto::sip::transaction::invite_key;
+use lyncpin_core::session::config::TIMER_F_MS;
+use lyncpin_protocol::id::Timestamp;
+use lyncpin_protocol::sip::Message;
+use lyncpin_protocol::sip::transaction::invite_key;
 
 use super::attempt::{Stage, companion};
 use super::checks::Checks;

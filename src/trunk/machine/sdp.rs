@@ -5,8 +5,8 @@
 use std::ops::Range;
 
 use bytes::Bytes;
-use lyncpin_proto::sip::Message;
-use lyncpin_proto::sip::multipart::parts;
+use lyncpin_protocol::sip::Message;
+use lyncpin_protocol::sip::multipart::parts;
 use serde::{Deserialize, Serialize};
 
 pub(super) const SDP_TYPE: &str = "application/sdp";

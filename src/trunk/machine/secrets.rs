@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 use std::mem;
 
 use bytes::Bytes;
-use lyncpin_proto::config::site::KeyRing;
-use lyncpin_proto::sip::Message;
+use lyncpin_config::site::KeyRing;
+use lyncpin_protocol::sip::Message;
 use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 

@@ -1,8 +1,9 @@
 //! Our own requests in a dialog, until their final responses.
 
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::transaction::{fingerprint, timeout_at};
-use lyncpin_proto::sip::Message;
+use lyncpin_core::dialog::transaction::timeout_at;
+use lyncpin_protocol::id::Timestamp;
+use lyncpin_protocol::sip::Message;
+use lyncpin_protocol::sip::transaction::fingerprint;
 use serde::{Deserialize, Serialize};
 
 use super::address::LocalAddress;

@@ -1,9 +1,9 @@
 //! A call in set-up: which peer is asked, which phones ring, who answers.
 
-use lyncpin_proto::config::TrunkPeer;
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::transaction::timeout_at;
-use lyncpin_proto::sip::{Message, Uri};
+use lyncpin_config::TrunkPeer;
+use lyncpin_core::dialog::transaction::timeout_at;
+use lyncpin_protocol::id::Timestamp;
+use lyncpin_protocol::sip::{Message, Uri};
 use serde::{Deserialize, Serialize};
 
 use super::address::{called, caller, dialled_target, loop_mark, own_params, peer_at, peer_uri, subscriber};

@@ -1,9 +1,9 @@
 //! One input of a call: which dialog it concerns, and the rule that ends the other side.
 
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::input::FlowId;
-use lyncpin_proto::machine::transaction::timeout_at;
-use lyncpin_proto::sip::{Message, transaction};
+use lyncpin_core::dialog::transaction::timeout_at;
+use lyncpin_core::session::input::FlowId;
+use lyncpin_protocol::id::Timestamp;
+use lyncpin_protocol::sip::{Message, transaction};
 
 use super::address::hop_over;
 use super::leg::{Leg, State};

@@ -1,6 +1,6 @@
 //! Requests that belong to no call, and our own OPTIONS.
 
-use lyncpin_proto::sip::{Message, Uri, reason_of, transaction};
+use lyncpin_protocol::sip::{Message, Uri, reason_of, transaction};
 
 use super::address::{LocalAddress, hop, host_text};
 use super::{Outgoing, Settings, Side, header};

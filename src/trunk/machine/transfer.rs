@@ -14,9 +14,9 @@
 
 use std::borrow::Cow;
 
-use lyncpin_proto::config::TrunkPeer;
-use lyncpin_proto::machine::transaction::timeout_at;
-use lyncpin_proto::sip::{Message, NameAddr, Uri, reason_of};
+use lyncpin_config::TrunkPeer;
+use lyncpin_core::dialog::transaction::timeout_at;
+use lyncpin_protocol::sip::{Message, NameAddr, Uri, reason_of};
 
 use super::address::{ANONYMOUS, LocalAddress, called, subscriber, with_configured_host};
 use super::attempt::Stage;

@@ -1,8 +1,8 @@
 //! A phone system whose connection closes before it has confirmed a message of the gateway.
 
 use lyncpin_lab::trunk::{Answering, Phase};
-use lyncpin_proto::sip::Message;
-use lyncpin_proto::sip::stream::{Frame, Framer, Limits};
+use lyncpin_protocol::sip::Message;
+use lyncpin_protocol::sip::stream::{Frame, Framer, Limits};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::time::timeout;

@@ -1,10 +1,10 @@
 //! The link to an Asterisk: its lines, and their effect on a driver with monitors and open services.
 
+use lyncpin_config::{Cti, PhoneSystem, Secret};
+use lyncpin_core::link::{InvokeId, LinkRequest};
 use lyncpin_cti::Output;
-use lyncpin_proto::config::{Cti, PhoneSystem, Secret};
-use lyncpin_proto::csta::{ConnectionId, MonitorObject, Service};
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::link::{InvokeId, LinkRequest};
+use lyncpin_protocol::csta::{ConnectionId, MonitorObject, Service};
+use lyncpin_protocol::id::Timestamp;
 
 use super::deliveries;
 

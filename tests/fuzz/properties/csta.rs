@@ -1,6 +1,6 @@
 //! CSTA documents from clients and from phone systems.
 
-use lyncpin_proto::csta::{BODY_BYTES_MAX, Payload, decode, encode};
+use lyncpin_protocol::csta::{BODY_BYTES_MAX, Payload, decode, encode};
 
 /// A document that was read can be written and read again unchanged. Its size grows no more than escapes explain.
 pub fn document(data: &[u8]) {

@@ -3,14 +3,13 @@
 use std::path::PathBuf;
 use std::sync::LazyLock;
 
+use lyncpin_config::{Config, Diagnostic, Lines};
+use lyncpin_core::numbers::dial_plan::DialPlan;
+use lyncpin_core::numbers::tel::{DIGITS_MAX, TEXT_BYTES_MAX, Tel};
+use lyncpin_core::numbers::written_number::{Pin, WrittenNumber};
+use lyncpin_people::files::{self, DIAGNOSTICS_MAX, Refusal, workbook};
 use lyncpin_presence::machine::rules::{self, Person};
 use lyncpin_presence::machine::{CentreStatus, LyncPresence};
-use lyncpin_proto::config::{self, Config, Diagnostic, Lines};
-use lyncpin_proto::machine::dial_plan::DialPlan;
-use lyncpin_proto::machine::tel::{DIGITS_MAX, TEXT_BYTES_MAX, Tel};
-use lyncpin_proto::machine::written_number::{Pin, WrittenNumber};
-use lyncpin_users::files::{self, workbook};
-use lyncpin_users::files::{DIAGNOSTICS_MAX, Refusal};
 
 use super::lines;
 
@@ -92,7 +91,7 @@ pub fn number_formats(data: &[u8]) {
 
 pub fn config(data: &[u8]) {
     let Ok(text) = std::str::from_utf8(data) else { return };
-    let checked = config::examine(text);
+    let checked = lyncpin_config::examine(text);
     let lines = text.lines().count() + 1;
     assert!(
         checked.diagnostics.iter().all(|diagnostic| diagnostic.line.is_none_or(|line| (1..=lines).contains(&line)))

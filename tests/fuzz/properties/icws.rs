@@ -1,11 +1,11 @@
 //! The link to a contact centre: the messages of its HTTP client, and the stream of events.
 
+use lyncpin_config::{Cti, PhoneSystem, Secret};
+use lyncpin_core::link::{InvokeId, LinkRequest};
 use lyncpin_cti::Output;
 use lyncpin_cti::icws::sse::EventReader;
-use lyncpin_proto::config::{Cti, PhoneSystem, Secret};
-use lyncpin_proto::csta::{ConnectionId, MonitorObject, Service};
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::link::{InvokeId, LinkRequest};
+use lyncpin_protocol::csta::{ConnectionId, MonitorObject, Service};
+use lyncpin_protocol::id::Timestamp;
 
 use super::deliveries;
 

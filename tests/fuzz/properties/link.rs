@@ -1,11 +1,11 @@
 //! CTI links: frames on the stream, and the documents in them for each protocol.
 
+use lyncpin_config::{Cti, PhoneSystem, Secret};
+use lyncpin_core::link::{InvokeId, LinkRequest};
 use lyncpin_cti::Output;
 use lyncpin_cti::csta::frame::{self, FRAME_BYTES_MAX, Frame, FrameReader};
-use lyncpin_proto::config::{Cti, PhoneSystem, Secret};
-use lyncpin_proto::csta::Service;
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::link::{InvokeId, LinkRequest};
+use lyncpin_protocol::csta::Service;
+use lyncpin_protocol::id::Timestamp;
 
 use super::deliveries;
 

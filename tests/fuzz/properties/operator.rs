@@ -2,7 +2,7 @@
 
 use lyncpin::gateway::routes::log_level::LogLevelRequest;
 use lyncpin::gateway::routes::trace::TraceRequest;
-use lyncpin_admin::ClusterView;
+use lyncpin_http::ClusterView;
 use lyncpin_node::trace::{masked, masked_head, masked_xml};
 
 /// Requests are read or refused. A masked text is as long as its source.

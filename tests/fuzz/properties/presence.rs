@@ -1,13 +1,11 @@
 //! Presence in Lync: the documents, and the conversation with a pool.
 
+use lyncpin_presence::document::{Batch, Categories, DocumentError, Fault, Publish, ResourceList, RoamingData, parts};
 use lyncpin_presence::machine::LyncPresence;
-use lyncpin_presence::machine::document::{
-    Batch, Categories, DocumentError, Fault, Publish, ResourceList, RoamingData, parts,
-};
 use lyncpin_presence::machine::pool::{Effect, Input, Pool, PoolMemory, PoolRequest, Settings};
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::sip::Message;
-use lyncpin_proto::sip::stream::{Frame, Framer};
+use lyncpin_protocol::id::Timestamp;
+use lyncpin_protocol::sip::Message;
+use lyncpin_protocol::sip::stream::{Frame, Framer};
 
 use super::deliveries;
 

@@ -1,8 +1,8 @@
 //! Session descriptions in the bodies of trunk calls.
 
 use bytes::Bytes;
-use lyncpin_presence::machine::document::parts;
-use lyncpin_proto::sip::Message;
+use lyncpin_presence::document::parts;
+use lyncpin_protocol::sip::Message;
 use lyncpin_trunk::machine::sdp::{self, Description};
 
 const LAST: &str = "v=0\r\no=first 7 41 IN IP4 192.0.2.1\r\nm=audio 4000 RTP/AVP 0\r\n";

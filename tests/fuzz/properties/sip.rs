@@ -1,8 +1,8 @@
 //! SIP: the splitting of a stream, whole messages, and header values.
 
 use bytes::Bytes;
-use lyncpin_proto::sip::stream::{Frame, FrameError, Framer, Limits};
-use lyncpin_proto::sip::{CSeq, Message, NameAddr, Uri, Via};
+use lyncpin_protocol::sip::stream::{Frame, FrameError, Framer, Limits};
+use lyncpin_protocol::sip::{CSeq, Message, NameAddr, Uri, Via};
 
 use super::{deliveries, lines};
 

@@ -1,6 +1,6 @@
 //! Changes in Active Directory arrive with the next reads.
 
-use lyncpin_users::active_directory::WhyLeftOut;
+use lyncpin_people::active_directory::WhyLeftOut;
 
 use super::administrator::Administrator;
 use super::lab::{Lab, read_until};

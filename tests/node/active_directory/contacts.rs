@@ -1,6 +1,6 @@
 //! People without remote call control, for the phone book.
 
-use lyncpin_proto::machine::phone_book::Contact;
+use lyncpin_core::people::phone_book::Contact;
 
 use super::administrator::Administrator;
 use super::lab::Lab;

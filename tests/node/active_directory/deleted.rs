@@ -1,6 +1,6 @@
 //! Accounts that are deleted, or leave the container that is read.
 
-use lyncpin_users::active_directory::ActiveDirectory;
+use lyncpin_people::active_directory::ActiveDirectory;
 
 use super::administrator::Administrator;
 use super::lab::{Lab, MANY_PEOPLE, read_until};

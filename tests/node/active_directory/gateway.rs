@@ -4,11 +4,11 @@ use std::path::Path;
 use std::sync::Arc;
 
 use lyncpin::gateway::{self, Gateway, Options};
-use lyncpin_proto::config::{LastGood, Lines, check};
-use lyncpin_proto::machine::user_list::Source;
-use lyncpin_users::active_directory::LeftOutAccounts;
-use lyncpin_users::files::{Appearance, UsersFileWatch};
-use lyncpin_users::view::UserSourceView;
+use lyncpin_config::{LastGood, Lines, check};
+use lyncpin_core::people::user_list::Source;
+use lyncpin_people::active_directory::LeftOutAccounts;
+use lyncpin_people::files::{Appearance, UsersFileWatch};
+use lyncpin_people::user_list::view::UserSourceView;
 
 use super::administrator::Administrator;
 use super::lab::{Lab, WAIT_FOR_DOMAIN};

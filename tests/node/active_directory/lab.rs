@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
 use std::sync::OnceLock;
 
-use lyncpin_proto::config::{self, Config};
-use lyncpin_users::active_directory::ActiveDirectory;
+use lyncpin_config::Config;
+use lyncpin_people::active_directory::ActiveDirectory;
 
 use crate::support::programs::{Program, require};
 use crate::support::wait::{WAIT, Wait};
@@ -93,14 +93,14 @@ impl Lab {
     }
 
     pub fn config(&self, changes: &str) -> Config {
-        let checked = config::examine(&self.settings(changes));
+        let checked = lyncpin_config::examine(&self.settings(changes));
         let faults = checked.diagnostics.iter().filter(|diagnostic| diagnostic.key.starts_with("active_directory"));
         assert_eq!(faults.filter(|diagnostic| diagnostic.is_fault()).count(), 0, "{:?}", checked.diagnostics);
         checked.config
     }
 
     pub fn directory(&self, changes: &str) -> ActiveDirectory {
-        lyncpin_users::active_directory::poll::active_directory(&self.config(changes))
+        lyncpin_people::active_directory::poll::active_directory(&self.config(changes))
     }
 }
 

@@ -1,6 +1,6 @@
 //! Refused connections and log-ons, each with its own explanation.
 
-use lyncpin_users::active_directory::{Cause, LogOn};
+use lyncpin_people::active_directory::{Cause, LogOn};
 
 use super::lab::{Lab, shared};
 

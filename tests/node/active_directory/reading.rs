@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use lyncpin_proto::machine::user_list::ListedUser;
-use lyncpin_users::active_directory::{ActiveDirectory, WhyLeftOut};
+use lyncpin_core::people::user_list::ListedUser;
+use lyncpin_people::active_directory::{ActiveDirectory, WhyLeftOut};
 
 use super::lab::{Lab, MANY_PEOPLE, PEOPLE, shared};
 

@@ -1,6 +1,6 @@
 //! Domain controllers that restart, hang or are replaced by another one.
 
-use lyncpin_users::active_directory::Cause;
+use lyncpin_people::active_directory::Cause;
 
 use super::administrator::Administrator;
 use super::lab::{Lab, read_until};

@@ -6,14 +6,14 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use lyncpin::gateway::api::API;
 use lyncpin::gateway::{self, Gateway};
-use lyncpin_admin::{AdminServer, Role, hash_of};
+use lyncpin_config::{Admin, Secret};
+use lyncpin_core::people::user_profile::{Choice, PhoneAccount, PhoneSignIn, UserProfile};
+use lyncpin_http::{AdminServer, Role, hash_of};
 use lyncpin_node::transport::library_tls;
-use lyncpin_proto::config::{Admin, Secret};
-use lyncpin_proto::machine::personal_phone::{Choice, PhoneAccount, PhoneSignIn, UserProfile};
-use lyncpin_site::accounts::account_book::Account;
-use lyncpin_site::accounts::records::SiteAccounts;
-use lyncpin_site::phone_page::PhonePage;
-use lyncpin_users::active_directory::{DomainAccounts, LogOn, NotSignedIn};
+use lyncpin_people::accounts::account_book::Account;
+use lyncpin_people::accounts::records::SiteAccounts;
+use lyncpin_people::active_directory::{DomainAccounts, LogOn, NotSignedIn};
+use lyncpin_phone_page::PhonePage;
 use serde_json::{Value, json};
 
 use super::administrator::Administrator;

@@ -1,7 +1,7 @@
 //! A link with nothing but an address and a password, and what its clients are offered.
 
 use lyncpin_node::client::Phase::{Alerting, Held, Talking};
-use lyncpin_proto::csta::{Outcome, Service};
+use lyncpin_protocol::csta::{Outcome, Service};
 
 use super::rig::{Person, Site, Wanted, done, refused, with_all};
 use super::site::until_stored;

@@ -1,7 +1,7 @@
 //! Forwarding, do-not-disturb, messages, and failed calls.
 
 use lyncpin_node::client::Phase::{Alerting, Ringing, Talking};
-use lyncpin_proto::csta::Outcome;
+use lyncpin_protocol::csta::Outcome;
 
 use super::rig::{Wanted, done, refused, with, with_all};
 use super::site::{until_stored, until_value};

@@ -1,7 +1,7 @@
 //! The client shows the party that the phone shows, and no number that is withheld.
 
 use lyncpin_node::client::Phase::{Alerting, Ringing, Talking};
-use lyncpin_proto::csta::DeviceRef;
+use lyncpin_protocol::csta::DeviceRef;
 
 use super::rig::{Person, Wanted, done, with, with_all};
 use super::site::Phone;

@@ -8,7 +8,7 @@ use lyncpin_lab::pair::{Addresses, Settings, WITNESS};
 use lyncpin_lab::pbx::{DeviceRange, OutsideDoes, OutsideRule, PbxLab, PbxOptions, Request};
 use lyncpin_node::client::Phase::{Alerting, Held, Talking};
 use lyncpin_node::client::{FrontEnd, FrontEndOptions};
-use lyncpin_proto::csta::LocalState;
+use lyncpin_protocol::csta::LocalState;
 
 use super::rig::{Person, Wanted, block_on, done, link, start_gateway, user};
 use crate::support::asterisk::{PATIENCE, lab, lab_command, numbers};

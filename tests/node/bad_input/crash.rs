@@ -9,8 +9,8 @@ use lyncpin::gateway::Options;
 use lyncpin_cti::{BoxedStream, Connecting, Connector, CtiAddress};
 use lyncpin_lab::pbx::{Entry, Occurrence, Request};
 use lyncpin_node::client::RccUser;
-use lyncpin_proto::csta::{Outcome, Service};
-use lyncpin_proto::id::SessionId;
+use lyncpin_protocol::csta::{Outcome, Service};
+use lyncpin_protocol::id::SessionId;
 
 use super::raw::{CSTA, HandMade, service, status_request};
 use super::rig::{Rig, config_text, one_call, run, run_with};

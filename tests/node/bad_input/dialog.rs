@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use lyncpin_lab::pbx::Request;
-use lyncpin_proto::sip::Message;
+use lyncpin_protocol::sip::Message;
 
 use super::raw::{CSTA, HandMade, Raw, options, service};
 use super::rig::{account, run};

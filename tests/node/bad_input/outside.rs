@@ -1,7 +1,7 @@
 //! INVITE and CANCEL of clients that give up, retry, or send one request over two routes.
 
 use lyncpin::gateway::Options;
-use lyncpin_proto::sip::Message;
+use lyncpin_protocol::sip::Message;
 
 use super::raw::{CSTA, HandMade, Raw, invite, service, whole};
 use super::rig::{account, config_text, run, run_with};

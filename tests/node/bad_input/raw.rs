@@ -2,7 +2,7 @@
 
 use std::net::SocketAddr;
 
-use lyncpin_proto::sip::Message;
+use lyncpin_protocol::sip::Message;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};

@@ -1,9 +1,9 @@
 //! Where an Avaya AES differs from the standard: refusals, parties without a number, device ids, the switch's state.
 
-use lyncpin_admin::Backend;
+use lyncpin_http::Backend;
 use lyncpin_lab::pbx::Request;
 use lyncpin_node::client::{Phase, RccUser};
-use lyncpin_proto::csta::{DeviceRef, Failure};
+use lyncpin_protocol::csta::{DeviceRef, Failure};
 
 use super::links::{credentials, dmcc, with_password};
 use super::rig::{PATIENCE, Rig, one_call, run};

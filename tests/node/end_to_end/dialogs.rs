@@ -3,13 +3,13 @@
 use std::sync::{Arc, Mutex, OnceLock};
 
 use lyncpin::gateway::Options;
+use lyncpin_core::session::Session;
+use lyncpin_core::session::effect::NextHop;
 use lyncpin_lab::pbx::Request;
 use lyncpin_node::actor::node::Connect;
 use lyncpin_node::client::{Direction, EventAnswer, FlowId, FrontEnd, FrontEndOptions, Spread, Tap};
 use lyncpin_node::transport::Stream;
-use lyncpin_proto::machine::effect::NextHop;
-use lyncpin_proto::machine::session::Session;
-use lyncpin_proto::sip::Message;
+use lyncpin_protocol::sip::Message;
 
 use super::rig::{Files, PATIENCE, Wanted, account, is_clean, one_call, run};
 use crate::support::wait::until;

@@ -22,8 +22,7 @@ fn sessions_go_round_robin_over_the_links_that_are_up_and_stay_there() {
             let front_end = rig.front_end(FrontEndOptions::front_end("fe01.contoso.com")).await;
             let users: Vec<_> = (0..8).map(|n| front_end.user(account(n))).collect();
             let links = || {
-                let records =
-                    rig.gateway.node().records.load_all::<lyncpin_proto::machine::session::Session>("session/");
+                let records = rig.gateway.node().records.load_all::<lyncpin_core::session::Session>("session/");
                 let mut links: Vec<_> =
                     records.map(|session| session.unwrap().value).map(|s| (s.appearance.sip.clone(), s.link)).collect();
                 links.sort();
@@ -190,7 +189,7 @@ fn features_are_those_of_the_pbx() {
             let alice = front_end.user(account(0));
             let signed_in = alice.sign_in().await.unwrap();
             let offered = lyncpin_lab::pbx::features();
-            let gateway = lyncpin_proto::csta::Features::standard();
+            let gateway = lyncpin_protocol::csta::Features::standard();
             assert_eq!(signed_in.features, gateway.without(&gateway.lacking(&offered)), "what both can do");
         },
     );
@@ -247,8 +246,7 @@ fn each_user_is_offered_what_the_pbx_of_its_own_link_offers() {
                 let user = front_end.user(account(n % 4));
                 let features = user.sign_in().await.unwrap().features;
                 let key = format!("session/{}", user.remote_tag().unwrap());
-                let session =
-                    rig.gateway.node().records.load::<lyncpin_proto::machine::session::Session>(&key).unwrap();
+                let session = rig.gateway.node().records.load::<lyncpin_core::session::Session>(&key).unwrap();
                 let has = |leaf: &str| features.services.iter().any(|(_, leaves)| leaves.iter().any(|own| own == leaf));
                 let link = session.unwrap().value.link;
                 offers.entry(link).or_insert_with(Vec::new).push(["makeCall", "deflectCall", "xxflectCall"].map(has));

@@ -6,14 +6,14 @@ use std::sync::{Arc, Mutex, OnceLock};
 
 use futures_util::join;
 use lyncpin::gateway::Options;
+use lyncpin_core::session::effect::NextHop;
 use lyncpin_lab::pbx::Request;
 use lyncpin_node::actor::node::Connect;
 use lyncpin_node::client::{
     CallView, Direction, EventAnswer, FlowId, FrontEnd, FrontEndOptions, Phase, RccUser, Spread, Tap,
 };
 use lyncpin_node::transport::Stream;
-use lyncpin_proto::machine::effect::NextHop;
-use lyncpin_proto::sip::Message;
+use lyncpin_protocol::sip::Message;
 
 use super::rig::{Files, PATIENCE, Rig, Wanted, account, run};
 use crate::support::wait::until;

@@ -1,7 +1,7 @@
 //! A link whose password is refused rests, so that its account is not locked.
 
 use lyncpin::gateway::{Gateway, Options, block_on};
-use lyncpin_admin::{Backend, NodeCommand};
+use lyncpin_http::{Backend, NodeCommand};
 use lyncpin_lab::pbx::{PbxLab, PbxOptions};
 
 use super::rig::Files;

@@ -7,9 +7,9 @@ use std::sync::Arc;
 
 use lyncpin::gateway::{Gateway, Options, block_on};
 use lyncpin_cluster::peer::crypto_provider;
+use lyncpin_config::check;
 use lyncpin_lab::pbx::{DeviceRange, Entry, PbxLab, PbxOptions, Reply, Request};
 use lyncpin_node::client::{FrontEnd, FrontEndOptions, RccUser, UserOptions};
-use lyncpin_proto::config::check;
 use rcgen::{BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair};
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};

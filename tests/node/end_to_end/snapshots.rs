@@ -1,7 +1,7 @@
 //! A client's snapshot has the calls that began before its session, also if the phone system is slow.
 
 use lyncpin_lab::pbx::Request;
-use lyncpin_proto::csta::Outcome;
+use lyncpin_protocol::csta::Outcome;
 
 use super::rig::{Files, Wanted, is_clean, run};
 

@@ -3,11 +3,11 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use lyncpin_config::PresencePool;
 use lyncpin_lab::pool::{PoolLab, PoolOptions};
 use lyncpin_node::transport::{ConnectOptions, Connector};
 use lyncpin_presence::machine::LyncPresence;
 use lyncpin_presence::pool::{Control, PoolEvent, PoolMemory, PoolRequest, connect};
-use lyncpin_proto::config::PresencePool;
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
 use tokio::time::timeout;

@@ -2,12 +2,12 @@
 
 use bytes::Bytes;
 use lyncpin_lab::pool::PoolLab;
-use lyncpin_presence::machine::document::{
+use lyncpin_presence::document::{
     BATCH_TYPE, Batch, BatchAction, ExpireType, PUBLISH_TYPE, Publication, Publish, ROAMING_SELF, ROAMING_SELF_TYPE,
     roaming_list,
 };
-use lyncpin_proto::sip::Message;
-use lyncpin_proto::sip::stream::{Frame, Framer};
+use lyncpin_protocol::sip::Message;
+use lyncpin_protocol::sip::stream::{Frame, Framer};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 

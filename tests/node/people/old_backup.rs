@@ -7,7 +7,7 @@ use std::sync::Arc;
 use lyncpin_node::clock::wall_ms;
 use lyncpin_node::store::backup::{Reader, write};
 use lyncpin_node::store::{Change, Claims, MemoryStore, Records};
-use lyncpin_proto::machine::transaction::fingerprint;
+use lyncpin_protocol::sip::transaction::fingerprint;
 use serde_json::{Value, json};
 
 use super::site::{Site, WAIT_FOR_API, line};

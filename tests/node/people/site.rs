@@ -6,7 +6,7 @@ use std::net::SocketAddr;
 use lyncpin_lab::pbx::Occurrence;
 use lyncpin_lab::process::free_address;
 use lyncpin_node::client::{FrontEnd, FrontEndOptions, UserOptions};
-use lyncpin_proto::csta::Service;
+use lyncpin_protocol::csta::Service;
 use serde_json::{Value, json};
 
 use crate::support::http::{Request, Response};

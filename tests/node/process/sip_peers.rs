@@ -5,8 +5,8 @@ use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::time::Duration;
 
 use lyncpin_lab::process::free_address;
-use lyncpin_proto::sip::Message;
-use lyncpin_proto::sip::stream::{Frame, Framer};
+use lyncpin_protocol::sip::Message;
+use lyncpin_protocol::sip::stream::{Frame, Framer};
 use socket2::{Domain, Socket, Type};
 
 use crate::support::node::Node;

@@ -5,7 +5,7 @@ use std::net::{SocketAddr, TcpStream};
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-use lyncpin_admin::Role;
+use lyncpin_http::Role;
 use serde_json::{Value, json};
 
 use super::rig::{AdminRig, PASSWORD};

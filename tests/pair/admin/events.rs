@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use lyncpin::gateway::api::API;
-use lyncpin_admin::{
+use lyncpin_http::{
     AdminServer, AlertSource, ApiError, Backend, CallView, ClusterView, Done, Figures, LinkView, NodeCommand, NodeView,
     NotReady, Refusal, RefusalView, ServiceView, SessionView, TakeoverView,
 };

@@ -30,12 +30,12 @@ use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use lyncpin::gateway::api::API;
-use lyncpin_admin::{
+use lyncpin_config::Admin;
+use lyncpin_http::{
     AdminServer, AlertSource, ApiError, Backend, ClusterView, Done, Figures, LinkView, NodeCommand, NodeView, NotReady,
     Refusal, RefusalView, SessionView, hash_of,
 };
-use lyncpin_proto::config::Admin;
-use lyncpin_users::feature::Users;
+use lyncpin_people::user_list::feature::Users;
 use tempfile::TempDir;
 
 use crate::support::http::{TOKEN, admin_settings};

@@ -5,17 +5,17 @@ use std::io::{BufRead, BufReader, Write};
 use std::net::TcpStream;
 use std::time::Duration;
 
-use lyncpin::gateway::backend::routes::history::HistoryView;
-use lyncpin_admin::{
+use lyncpin::gateway::routes::history::HistoryView;
+use lyncpin_core::alert::{Alert, AlertKind};
+use lyncpin_http::{
     BackupView, CallView, ClusterView, Done, DrainEndedView, DrainedView, Event, LinkView, NodeEvent, Readiness,
     RefusalView, Role, SessionView, TakeoverView,
 };
-use lyncpin_proto::alert::{Alert, AlertKind};
-use lyncpin_site::backup::view::{RestoredView, SkippedView};
-use lyncpin_site::phone_check::phone_systems::LinkTestView;
-use lyncpin_site::phone_page::phone_view::{MissedCallView, PhoneView};
-use lyncpin_users::phone_book_view::{Availability, DirectoryEntryView, ShownPresenceView};
-use lyncpin_users::view::UserSourceView;
+use lyncpin_ops::backup::view::{RestoredView, SkippedView};
+use lyncpin_ops::phone_check::phone_systems::LinkTestView;
+use lyncpin_people::phone_book::view::{Availability, DirectoryEntryView, ShownPresenceView};
+use lyncpin_people::user_list::view::UserSourceView;
+use lyncpin_phone_page::view::{MissedCallView, PhoneView};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};

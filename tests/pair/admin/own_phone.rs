@@ -133,7 +133,8 @@ fn recent_calls_and_colleagues_reach_both_nodes_and_survive_a_kill() {
         order(json!({ "do": "see_missed" })).await;
         recent(&["missed true false", "declined true false"]).await;
         order(json!({ "do": "call", "number": page.last("recent")[0]["number"] })).await;
-        tokio::time::sleep(std::time::Duration::from_millis(lyncpin_proto::machine::call_back::CONVERSATION_MS)).await;
+        tokio::time::sleep(std::time::Duration::from_millis(lyncpin_core::call_records::call_back::CONVERSATION_MS))
+            .await;
         recent(&["missed false false", "declined false false"]).await;
         site.pbx_request(hang_up(ZOE)).await;
         recent(&["answered false false", "missed false false", "declined false false"]).await;

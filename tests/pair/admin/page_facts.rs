@@ -1,7 +1,7 @@
 //! The admin page repeats some facts of the program. `tests/admin_page` compares the page with the same file.
 
-use lyncpin_proto::config::PhoneSystem;
-use lyncpin_users::active_directory::Cause;
+use lyncpin_config::PhoneSystem;
+use lyncpin_people::active_directory::Cause;
 use serde_json::{Value, json};
 
 #[test]

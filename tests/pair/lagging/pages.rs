@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use lyncpin_admin::Role;
-use lyncpin_admin::auth::identity::hashed_token;
+use lyncpin_core::people::api_token::{ApiToken, TokenScope, Tokens};
+use lyncpin_http::Role;
+use lyncpin_http::auth::identity::hashed_token;
 use lyncpin_node::store::Records;
 use lyncpin_node::store::kinds::READ_TOKENS_KEY;
 use lyncpin_node::store::site::Edit;
-use lyncpin_proto::machine::api_token::{ApiToken, TokenScope, Tokens};
 use serde_json::json;
 
 use super::Lagging;

@@ -7,7 +7,7 @@ use std::{fs, io};
 
 use lyncpin_cluster::peer::crypto_provider;
 use lyncpin_lab::process::free_address;
-use lyncpin_site::setup::authority::Authority;
+use lyncpin_ops::setup::authority::Authority;
 use serde_json::json;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;

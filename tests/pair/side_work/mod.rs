@@ -7,7 +7,7 @@ use std::cell::Cell;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use lyncpin_admin::feature::status::{PEER_WAIT, PublishedStatus, Report};
+use lyncpin_http::feature::status::{PEER_WAIT, PublishedStatus, Report};
 use lyncpin_lab::accounts::users_csv;
 use lyncpin_node::client::RccUser;
 

@@ -10,7 +10,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use lyncpin_lab::pbx::{Did, Entry, Occurrence, Request};
 use lyncpin_node::client::{RccUser, Violation, is_for_now};
-use lyncpin_proto::sip::Message;
+use lyncpin_protocol::sip::Message;
 use tokio::time::Instant;
 
 use super::stages::{ACTS, Act, ClientOutcome, CrashPoint, Fault, Stage, asks, names};

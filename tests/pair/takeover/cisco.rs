@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use lyncpin_lab::process::free_address;
 use lyncpin_node::client::{Phase, RccUser};
-use lyncpin_proto::csta::{ConnectionId, Service};
+use lyncpin_protocol::csta::{ConnectionId, Service};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 

@@ -3,7 +3,7 @@
 use std::cell::Cell;
 use std::rc::Rc;
 
-use lyncpin_proto::sip::Message;
+use lyncpin_protocol::sip::Message;
 
 use crate::support::lines::{Line, exchange};
 use crate::support::pair::{self, Pair, account};

@@ -3,7 +3,7 @@
 use futures_util::future::join_all;
 use lyncpin_lab::pbx::{Occurrence, Request};
 use lyncpin_node::client::{FrontEnd, Phase, RccUser};
-use lyncpin_proto::csta::Service;
+use lyncpin_protocol::csta::Service;
 use serde_json::{Value, json};
 
 use super::{all_go_on, all_sign_in, identities};

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use lyncpin_lab::pbx::{DeviceRange, Did, Occurrence, PbxLab, Request};
 use lyncpin_node::client::Phase;
-use lyncpin_proto::csta::{ConnectionId, LocalState, Service};
+use lyncpin_protocol::csta::{ConnectionId, LocalState, Service};
 
 use super::{all_sign_in, identities, talk};
 use crate::support::pair::{self, PATIENCE, Pair, device, until};

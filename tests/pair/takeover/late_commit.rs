@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use actix::{Actor, Context, Handler};
 use futures_util::future::BoxFuture;
-use lyncpin_admin::feature::rules::session_config;
+use lyncpin_config::Config;
+use lyncpin_http::feature::session_config::session_config;
 use lyncpin_node::actor::failover::switchover::Switchover;
 use lyncpin_node::actor::messages::{SessionNotice, StopForSwitchover, StopOutcome};
 use lyncpin_node::actor::node::Node;
@@ -15,8 +16,7 @@ use lyncpin_node::actor::node::session_handle::{Inbound, SessionMail};
 use lyncpin_node::actor::record;
 use lyncpin_node::clock::Clock;
 use lyncpin_node::store::{Claims, Incarnation, MemoryStore, Peers, RecordBody, Records};
-use lyncpin_proto::config::Config;
-use lyncpin_proto::id::SessionId;
+use lyncpin_protocol::id::SessionId;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 

@@ -4,7 +4,9 @@ use std::future::pending;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use lyncpin_admin::feature::rules::session_config;
+use lyncpin_config::Config;
+use lyncpin_core::people::user_index::{Appearance, UserIndex};
+use lyncpin_http::feature::session_config::session_config;
 use lyncpin_node::actor::flow;
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::node::links::Links;
@@ -15,8 +17,6 @@ use lyncpin_node::store::{
     Command, CommitError, FencedStore, Member, MemoryStore, Pending, Record, Records, Reply, Watch,
 };
 use lyncpin_node::supervision::dynamic::Executor;
-use lyncpin_proto::config::Config;
-use lyncpin_proto::machine::directory::{Appearance, UserIndex};
 
 use crate::support::pair::{account, run, until};
 

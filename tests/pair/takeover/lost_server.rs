@@ -6,7 +6,7 @@ use futures_util::future::join_all;
 use lyncpin_lab::pbx::{Occurrence, Request};
 use lyncpin_lab::pbx_control::{PbxControl, set_habits};
 use lyncpin_node::client::{FrontEnd, FrontEndOptions, Phase, RccUser, UserOptions};
-use lyncpin_proto::csta::Service;
+use lyncpin_protocol::csta::Service;
 use serde_json::{Value, json};
 use tokio::time::sleep;
 

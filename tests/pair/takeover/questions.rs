@@ -6,7 +6,7 @@ use std::rc::Rc;
 
 use lyncpin_lab::pbx::Request;
 use lyncpin_node::client::{Reply, Unanswered};
-use lyncpin_proto::csta::Outcome;
+use lyncpin_protocol::csta::Outcome;
 use tokio::task::JoinHandle;
 
 use super::stages::asks;

@@ -13,8 +13,8 @@ use lyncpin_cluster::log::store_folder;
 use lyncpin_cluster::machine::Machine;
 use lyncpin_cluster::node::FEATURE_LEVEL;
 use lyncpin_cluster::recover::survey;
+use lyncpin_core::session::Session;
 use lyncpin_node::store::RecordBody;
-use lyncpin_proto::machine::session::Session;
 use serde_json::Value;
 use tempfile::TempDir;
 

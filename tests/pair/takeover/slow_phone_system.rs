@@ -4,10 +4,9 @@ use std::collections::BTreeSet;
 use std::os::unix::net::UnixDatagram;
 
 use futures_util::future::join_all;
-use lyncpin_lab::pbx::limit_requests;
-use lyncpin_lab::pbx::{Occurrence, Request};
+use lyncpin_lab::pbx::{Occurrence, Request, limit_requests};
 use lyncpin_node::client::{FrontEnd, Phase, RccUser};
-use lyncpin_proto::csta::Service;
+use lyncpin_protocol::csta::Service;
 use serde_json::{Value, json};
 
 use super::{all_go_on, all_sign_in, identities};

@@ -6,8 +6,8 @@ use futures_util::FutureExt;
 use futures_util::future::LocalBoxFuture;
 use lyncpin_lab::pbx::{Did, Entry, Occurrence, Request};
 use lyncpin_node::client::{Phase, RccUser, Reply, SignInError, Unanswered};
-use lyncpin_proto::csta::Service;
-use lyncpin_proto::sip::Message;
+use lyncpin_protocol::csta::Service;
+use lyncpin_protocol::sip::Message;
 
 use crate::support::lines::{Cue, Line};
 use crate::support::pair::{PATIENCE, Pair, device};

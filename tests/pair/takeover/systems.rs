@@ -5,7 +5,7 @@ use std::fs;
 
 use lyncpin_lab::pbx::{CallSeen, DeviceRange, PbxLab, PbxOptions, Reply, Request};
 use lyncpin_node::client::{Phase, RccUser, UserOptions};
-use lyncpin_proto::csta::LocalState;
+use lyncpin_protocol::csta::LocalState;
 use tempfile::TempDir;
 
 use super::{all_sign_in, identities, talk};

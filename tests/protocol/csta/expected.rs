@@ -1,6 +1,6 @@
 //! The expected content of the sample bodies, by the number at the start of their file names.
 
-use lyncpin_proto::csta::{
+use lyncpin_protocol::csta::{
     CallInSnapshot, ConnectionId, ConnectionListItem, DeviceRef, Event, EventBody, Failure, Features, ForwardItem,
     LocalState, MonitorObject, Outcome, PartyInSnapshot, Payload, RedirectionRef, Service,
 };

@@ -1,6 +1,6 @@
 //! CSTAErrorCode.
 
-use lyncpin_proto::csta::{ED3, Failure, Outcome, Payload, decode, encode};
+use lyncpin_protocol::csta::{ED3, Failure, Outcome, Payload, decode, encode};
 
 /// Every value that may be sent, with the schema's spelling (ECMA-323, error value definitions).
 const SPELLED: &str = "

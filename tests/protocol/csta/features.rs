@@ -1,6 +1,8 @@
 //! GetCSTAFeatures.
 
-use lyncpin_proto::csta::{ConnectionId, ED3, EVENTS, Features, Outcome, Payload, SERVICES, Service, decode, encode};
+use lyncpin_protocol::csta::{
+    ConnectionId, ED3, EVENTS, Features, Outcome, Payload, SERVICES, Service, decode, encode,
+};
 
 fn names(lists: &[(String, Vec<String>)]) -> Vec<(&str, &str)> {
     lists.iter().flat_map(|(list, leaves)| leaves.iter().map(move |leaf| (list.as_str(), leaf.as_str()))).collect()

@@ -1,7 +1,7 @@
 //! Hostile bodies: each is refused with a specific error at the right position.
 
-use lyncpin_proto::csta::tree::Tree;
-use lyncpin_proto::csta::{ATTRIBUTES_MAX, BODY_BYTES_MAX, DEPTH_MAX, XmlError, decode};
+use lyncpin_protocol::csta::tree::Tree;
+use lyncpin_protocol::csta::{ATTRIBUTES_MAX, BODY_BYTES_MAX, DEPTH_MAX, XmlError, decode};
 
 fn nested(depth: usize) -> String {
     format!("{}{}", "<a>".repeat(depth), "</a>".repeat(depth))

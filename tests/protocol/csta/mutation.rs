@@ -1,6 +1,6 @@
 //! Damaged samples, the same ones in every run.
 
-use lyncpin_proto::csta::{decode, encode};
+use lyncpin_protocol::csta::{decode, encode};
 
 use super::samples::bodies;
 

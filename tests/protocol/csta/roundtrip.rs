@@ -1,6 +1,6 @@
 //! Every message that can be represented can be written and read back.
 
-use lyncpin_proto::csta::{
+use lyncpin_protocol::csta::{
     CAUSES, CallInSnapshot, ConnectionId, ConnectionListItem, DeviceRef, ED3, Event, EventBody, FORWARDING_TYPES,
     Failure, Features, ForwardItem, LocalState, MonitorObject, Outcome, PartyInSnapshot, Payload, RedirectionRef,
     Service, decode, encode,

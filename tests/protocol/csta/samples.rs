@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::Path;
 
-use lyncpin_proto::csta::{ED3, Payload, decode, encode};
+use lyncpin_protocol::csta::{ED3, Payload, decode, encode};
 
 use super::expected::expected;
 

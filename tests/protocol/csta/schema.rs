@@ -6,14 +6,14 @@
 
 use std::collections::BTreeMap;
 
+use lyncpin_config::{Cti, Secret};
+use lyncpin_core::link::{InvokeId, LinkRequest};
 use lyncpin_cti::csta::frame::{FrameReader, encode as encode_frame};
 use lyncpin_cti::{Output, driver};
-use lyncpin_proto::config::{Cti, Secret};
-use lyncpin_proto::csta::{
+use lyncpin_protocol::csta::{
     ConnectionId, DeviceRef, ED3, Event, EventBody, Outcome, Payload, RedirectionRef, Service, encode,
 };
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::link::{InvokeId, LinkRequest};
+use lyncpin_protocol::id::Timestamp;
 use proptest::prelude::*;
 use quick_xml::Reader;
 use quick_xml::events::Event as Markup;

@@ -1,6 +1,6 @@
 //! Deviations of real peers that are accepted.
 
-use lyncpin_proto::csta::{
+use lyncpin_protocol::csta::{
     ConnectionId, DeviceRef, ED3, ED5, Event, EventBody, LocalState, MonitorObject, Outcome, Payload, RedirectionRef,
     Service, XmlError, decode, encode, namespace,
 };

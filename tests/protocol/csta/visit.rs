@@ -1,6 +1,6 @@
 //! Visits to all participants of a message, its names, and its general properties.
 
-use lyncpin_proto::csta::{
+use lyncpin_protocol::csta::{
     ConnectionId, DeviceRef, Event, EventBody, Failure, LocalState, MonitorObject, Outcome, Payload, RedirectionRef,
     Service, encode,
 };

@@ -1,7 +1,7 @@
 //! `Session::check_invariants` names the relation that a damaged session has lost.
 
-use lyncpin_proto::machine::outbox::Lane;
-use lyncpin_proto::machine::session::{Session, SessionViolation};
+use lyncpin_core::dialog::outbox::Lane;
+use lyncpin_core::session::{Session, SessionViolation};
 
 use super::rig::Rig;
 

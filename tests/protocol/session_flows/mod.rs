@@ -49,7 +49,8 @@ mod rig;
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
-use lyncpin_proto::machine::profile::Profile;
+use lyncpin_core::dialog::profile::Profile;
+
 use rig::Rig;
 
 fn play(script: &str) -> String {

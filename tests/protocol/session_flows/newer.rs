@@ -5,15 +5,15 @@ use std::path::Path;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use lyncpin_core::dialog::sign_in::{SignIn, sign_in};
+use lyncpin_core::dialog::transaction::OpenRequest;
+use lyncpin_core::session::effect::Effect;
+use lyncpin_core::session::input::{FlowId, Input};
+use lyncpin_core::session::{Context, Session, Waiting};
 use lyncpin_node::store::{Claims, MemoryStore, RecordBody, Records};
-use lyncpin_proto::csta::Outcome;
-use lyncpin_proto::id::{SessionId, Timestamp};
-use lyncpin_proto::machine::effect::Effect;
-use lyncpin_proto::machine::input::{FlowId, Input};
-use lyncpin_proto::machine::session::{Context, Session, Waiting};
-use lyncpin_proto::machine::sign_in::{SignIn, sign_in};
-use lyncpin_proto::machine::transaction::OpenRequest;
-use lyncpin_proto::sip::Message;
+use lyncpin_protocol::csta::Outcome;
+use lyncpin_protocol::id::{SessionId, Timestamp};
+use lyncpin_protocol::sip::Message;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 

@@ -3,20 +3,20 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
+use lyncpin_core::dialog::outbox::Lane;
+use lyncpin_core::dialog::sign_in::{SignIn, sign_in};
+use lyncpin_core::dialog::transaction::OpenRequest;
+use lyncpin_core::session::config::SessionConfig;
+use lyncpin_core::session::effect::Effect;
+use lyncpin_core::session::input::{FlowId, Input};
+use lyncpin_core::session::{Context, OpenQueries, Session, UNRECORDED_MAX};
 use lyncpin_cti::{LinkFailed, RequestId};
-use lyncpin_proto::csta::{
+use lyncpin_protocol::csta::{
     CallInSnapshot, ConnectionId, ConnectionListItem, DeviceRef, Event, EventBody, Failure, LocalState, Outcome,
     PartyInSnapshot, Service,
 };
-use lyncpin_proto::id::{SessionId, Timestamp};
-use lyncpin_proto::machine::effect::Effect;
-use lyncpin_proto::machine::input::{FlowId, Input};
-use lyncpin_proto::machine::outbox::Lane;
-use lyncpin_proto::machine::rules::SessionConfig;
-use lyncpin_proto::machine::session::{Context, OpenQueries, Session, UNRECORDED_MAX};
-use lyncpin_proto::machine::sign_in::{SignIn, sign_in};
-use lyncpin_proto::machine::transaction::OpenRequest;
-use lyncpin_proto::sip::Message;
+use lyncpin_protocol::id::{SessionId, Timestamp};
+use lyncpin_protocol::sip::Message;
 use proptest::prelude::*;
 
 use super::notation::{ID, expand};

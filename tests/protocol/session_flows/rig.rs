@@ -5,20 +5,20 @@ use std::fmt::Write;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use lyncpin_core::dialog::sign_in::{SignIn, sign_in};
+use lyncpin_core::dialog::transaction::OpenRequest;
+use lyncpin_core::people::user_index::{Appearance, UserIndex};
+use lyncpin_core::session::config::SessionConfig;
+use lyncpin_core::session::effect::{Effect, Note};
+use lyncpin_core::session::input::{FlowId, Input, Retire};
+use lyncpin_core::session::{Batch, Context, OpenQueries, Session};
 use lyncpin_cti::{LinkFailed, RequestId};
-use lyncpin_proto::csta::{
+use lyncpin_protocol::csta::{
     CallInSnapshot, ConnectionId, DeviceRef, Event, EventBody, Features, LocalState, Outcome, PartyInSnapshot, Payload,
     decode, encode,
 };
-use lyncpin_proto::id::{SessionId, Timestamp};
-use lyncpin_proto::machine::directory::{Appearance, UserIndex};
-use lyncpin_proto::machine::effect::{Effect, Note};
-use lyncpin_proto::machine::input::{FlowId, Input, Retire};
-use lyncpin_proto::machine::rules::SessionConfig;
-use lyncpin_proto::machine::session::{Batch, Context, OpenQueries, Session};
-use lyncpin_proto::machine::sign_in::{SignIn, sign_in};
-use lyncpin_proto::machine::transaction::OpenRequest;
-use lyncpin_proto::sip::{Message, StartLine};
+use lyncpin_protocol::id::{SessionId, Timestamp};
+use lyncpin_protocol::sip::{Message, StartLine};
 
 use super::notation::{ID, LINE, compact, event, expand};
 

@@ -3,7 +3,7 @@
 
 use std::ops::Range;
 
-use lyncpin_proto::sip::stream::{Frame, FrameError, Framer, Limits};
+use lyncpin_protocol::sip::stream::{Frame, FrameError, Framer, Limits};
 
 const LIMITS: Limits = Limits { head_bytes_max: 32 * 1024, headers_max: 256, body_bytes_max: 64 * 1024 };
 

@@ -1,8 +1,8 @@
 //! The framer against hostile streams: request smuggling, endless messages, other protocols (RFC 3261 §18.3,
 //! RFC 4475 §3.1.2, §3.3.9).
 
-use lyncpin_proto::sip::Malformed;
-use lyncpin_proto::sip::stream::{Frame, FrameError, Framer, Limits, StreamFault};
+use lyncpin_protocol::sip::Malformed;
+use lyncpin_protocol::sip::stream::{Frame, FrameError, Framer, Limits, StreamFault};
 
 const HEAD: &str = "INFO sip:a@b SIP/2.0\r\nVia: SIP/2.0/TCP c;branch=z9hG4bK1\r\nFrom: <sip:d@e>;tag=1\r\nTo: <sip:a@b>\r\n\
      Call-ID: x\r\nCSeq: 1 INFO\r\n";

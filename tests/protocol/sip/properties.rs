@@ -1,8 +1,8 @@
 //! Properties of any message: printing and parsing it gives the same message, however the stream is split.
 
 use bytes::Bytes;
-use lyncpin_proto::sip::stream::{Frame, Framer, Limits};
-use lyncpin_proto::sip::{Headers, Message, NameAddr, StartLine, Uri, Via};
+use lyncpin_protocol::sip::stream::{Frame, Framer, Limits};
+use lyncpin_protocol::sip::{Headers, Message, NameAddr, StartLine, Uri, Via};
 use proptest::collection::vec;
 use proptest::prelude::*;
 

@@ -5,7 +5,7 @@ use std::fs;
 use std::path::Path;
 
 use bytes::Bytes;
-use lyncpin_proto::sip::{Message, NameAddr};
+use lyncpin_protocol::sip::{Message, NameAddr};
 use rsip::headers::{ToTypedHeader, UntypedHeader};
 use rsip::message::HeadersExt;
 
@@ -53,7 +53,8 @@ fn every_sample_makes_sense_and_its_views_repeat_its_text() {
             assert!(address.uri.text.ends_with(&uri_params), "{name}: {value}");
         }
         for value in headers.values("Via") {
-            let via = lyncpin_proto::sip::Via::parse(value).unwrap_or_else(|error| panic!("{name}: {value}: {error}"));
+            let via =
+                lyncpin_protocol::sip::Via::parse(value).unwrap_or_else(|error| panic!("{name}: {value}: {error}"));
             assert!(value.starts_with(&format!("SIP/2.0/{} {}", via.transport, via.sent_by)), "{name}: {value}");
         }
     }

@@ -4,8 +4,8 @@
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
-use lyncpin_proto::sip::stream::{Frame, Framer, Limits, StreamFault};
-use lyncpin_proto::sip::{Malformed, Message, NameAddr, StartLine, Uri, Via};
+use lyncpin_protocol::sip::stream::{Frame, Framer, Limits, StreamFault};
+use lyncpin_protocol::sip::{Malformed, Message, NameAddr, StartLine, Uri, Via};
 
 use super::torture_messages::Handling::{self, Answered, Closed, Cut, Dropped, Framed, Waits};
 use super::torture_messages::{

@@ -3,10 +3,11 @@
 //! Each message is one well-formed request with a few changes. A malformed message has only one fault, so that no
 //! other fault can hide it. `tests/node/bad_input` sends the same messages to a running gateway.
 
-use Handling::{Answered, Closed, Cut, Dropped, Framed, Waits};
 use bytes::Bytes;
-use lyncpin_proto::sip::Malformed::{self, MethodMismatch, Missing, Repeated, StartLine};
-use lyncpin_proto::sip::stream::StreamFault;
+use lyncpin_protocol::sip::Malformed::{self, MethodMismatch, Missing, Repeated, StartLine};
+use lyncpin_protocol::sip::stream::StreamFault;
+
+use Handling::{Answered, Closed, Cut, Dropped, Framed, Waits};
 
 /// The result of a message for the owner of a TCP or TLS flow.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,6 +1,6 @@
 //! Which call gets a request without our tag, if several calls share Call-ID and From tag (RFC 3261 §8.2.2.2, §16.7).
 
-use lyncpin_proto::sip::Message;
+use lyncpin_protocol::sip::Message;
 
 use super::rig::Rig;
 use super::standard::Raw;

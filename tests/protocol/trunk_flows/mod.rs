@@ -36,8 +36,9 @@ use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
 use bytes::Bytes;
-use lyncpin_proto::sip::Message;
+use lyncpin_protocol::sip::Message;
 use lyncpin_trunk::machine::Input;
+
 use rig::Rig;
 
 fn play(script: &str) -> String {

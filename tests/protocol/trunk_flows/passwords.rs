@@ -1,6 +1,5 @@
 //! Digest authentication beyond its transcripts: the keys, the record, and challenges of any form.
 
-use lyncpin_proto::config;
 use proptest::prelude::*;
 
 use super::rig::{CONFIG, Rig};
@@ -32,7 +31,7 @@ fn an_account_has_a_user_and_one_password() {
         ("user = 'g\"w'\npassword_file = \"secret\"", &["form"]),
         ("password = \"hunter2\"", &["secret_in_file"]),
     ] {
-        let diagnostics = config::examine(&format!("{CONFIG}{keys}\n")).diagnostics;
+        let diagnostics = lyncpin_config::examine(&format!("{CONFIG}{keys}\n")).diagnostics;
         let of_peer = diagnostics.iter().filter(|diagnostic| diagnostic.key.starts_with("trunk.peers[2]"));
         assert_eq!(of_peer.map(|diagnostic| diagnostic.rule).collect::<Vec<_>>(), expected, "{keys}");
     }

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use lyncpin_proto::sip::Message;
+use lyncpin_protocol::sip::Message;
 use lyncpin_trunk::machine::{Input, key_of};
 use proptest::prelude::*;
 

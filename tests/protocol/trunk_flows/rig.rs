@@ -5,15 +5,14 @@ use std::fmt::Write;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use lyncpin_proto::config;
-use lyncpin_proto::config::site::KeyRing;
-use lyncpin_proto::csta::Features;
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::dial_plan::{DialPlan, Rule};
-use lyncpin_proto::machine::directory::{Appearance, UserIndex};
-use lyncpin_proto::machine::input::FlowId;
-use lyncpin_proto::machine::rules::SessionConfig;
-use lyncpin_proto::sip::Message;
+use lyncpin_config::site::KeyRing;
+use lyncpin_core::numbers::dial_plan::{DialPlan, Rule};
+use lyncpin_core::people::user_index::{Appearance, UserIndex};
+use lyncpin_core::session::config::SessionConfig;
+use lyncpin_core::session::input::FlowId;
+use lyncpin_protocol::csta::Features;
+use lyncpin_protocol::id::Timestamp;
+use lyncpin_protocol::sip::Message;
 use lyncpin_trunk::machine::{
     AnsweredInLync, Begun, Call, Context, Effect, Input, Key, Peers, Settings, begins_call, key_of, key_replaced, stray,
 };
@@ -78,7 +77,7 @@ const USUAL: [(&str, &str); 5] = [
 
 pub fn settings(more: &str) -> Settings {
     let text = CONFIG.replacen("[trunk]\n", &format!("[trunk]\n{more}\n"), 1);
-    let config = config::examine(&text).config;
+    let config = lyncpin_config::examine(&text).config;
     let sip = &config.sip;
     let user_index = UserIndex::new([
         Appearance::new("sip:alice@contoso.com", "tel:+14255550101;ext=5101", "5101"),
@@ -180,7 +179,7 @@ impl Rig {
     }
 
     pub fn set_dial_plan(&mut self, keys: &str) {
-        let plan = config::examine(&format!("[dial_plan]\n{keys}")).config.dial_plan;
+        let plan = lyncpin_config::examine(&format!("[dial_plan]\n{keys}")).config.dial_plan;
         let config =
             plan.rule.iter().zip(1..).map(|(rule, place)| Rule::new(place, rule).expect("a pattern")).collect();
         Arc::make_mut(&mut self.settings.session_config).dial_plan = Arc::new(DialPlan::new(plan, config, Vec::new()));
@@ -194,7 +193,7 @@ impl Rig {
     /// `account`: user and password, with a blank between them.
     pub fn set_account(&mut self, peer: &str, account: &str) {
         let (user, password) = account.split_once(' ').expect("user and password");
-        self.peers.set_password(peer, config::Secret::new(password));
+        self.peers.set_password(peer, lyncpin_config::Secret::new(password));
         let peer = self.settings.trunk.peers.iter_mut().find(|known| known.name == peer);
         peer.expect("one of the three").user = Some(user.to_owned());
     }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use lyncpin_proto::machine::input::FlowId;
+use lyncpin_core::session::input::FlowId;
 use lyncpin_trunk::machine::probe;
 
 use super::rig::Rig;

@@ -3,7 +3,7 @@
 #[path = "../../fuzz/properties/sdp.rs"]
 mod fuzzed;
 
-use lyncpin_proto::sip::Message;
+use lyncpin_protocol::sip::Message;
 use lyncpin_trunk::machine::sdp;
 use proptest::prelude::*;
 

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, ensure};
 use lyncpin_lab::pbx::{Occurrence, PbxLab};
 use lyncpin_lab::pbx_control::PbxControl;
-use lyncpin_proto::csta::Service;
+use lyncpin_protocol::csta::Service;
 use tokio::time::sleep;
 
 use crate::goals::place::PATIENCE;

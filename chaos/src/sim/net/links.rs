@@ -8,8 +8,8 @@ use lyncpin_cluster::machine::Command;
 use lyncpin_cluster::raft::{Types, Vote, Voter};
 use lyncpin_cluster::replica::{PROPOSAL_MS, Peers, Proposed};
 use lyncpin_cluster::snapshot::SnapshotTransfer;
-use lyncpin_cluster::standings::{COMPARE_TIMEOUT, VoterState};
 use lyncpin_cluster::store::CommitError;
+use lyncpin_cluster::voter_states::{COMPARE_TIMEOUT, VoterState};
 use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{Backoff, RPCOption, RaftNetworkFactory, RaftNetworkV2};
 use openraft::raft::{

@@ -13,8 +13,8 @@ use lyncpin_cluster::machine::Command;
 use lyncpin_cluster::raft::{Types, Vote};
 use lyncpin_cluster::replica::Proposed;
 use lyncpin_cluster::snapshot::SnapshotTransfer;
-use lyncpin_cluster::standings::VoterState;
 use lyncpin_cluster::store::CommitError;
+use lyncpin_cluster::voter_states::VoterState;
 use lyncpin_cluster::wire::{self, AppendAnswer};
 use openraft::raft::{
     AppendEntriesRequest, SnapshotResponse, TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,

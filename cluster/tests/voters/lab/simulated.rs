@@ -15,7 +15,7 @@ use lyncpin_cluster::node::{FEATURE_LEVEL, LocalNode, failure_detector, watchdog
 use lyncpin_cluster::raft::{Timers, Types, Vote, Voter};
 use lyncpin_cluster::replica::{Parts, Peers, Proposed, Replica};
 use lyncpin_cluster::snapshot::SnapshotTransfer;
-use lyncpin_cluster::standings::VoterState;
+use lyncpin_cluster::voter_states::VoterState;
 use lyncpin_cluster::{Change, Claims, Command, CommitError, FencedStore};
 use openraft::async_runtime::WatchReceiver;
 use openraft::errors::{RPCError, ReplicationClosed, StreamingError, Unreachable};

@@ -6,8 +6,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::dial_plan::Origin;
+use lyncpin_core::numbers::dial_plan::Origin;
+use lyncpin_protocol::id::Timestamp;
 
 use super::{BridgeKind, Channels};
 use crate::asterisk::block::Block;

@@ -5,7 +5,7 @@
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
-use lyncpin_proto::id::Timestamp;
+use lyncpin_protocol::id::Timestamp;
 
 use super::{BridgeKind, Channels};
 use crate::asterisk::block::Block;

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use lyncpin_proto::csta::{DeviceRef, EventBody, FORWARDING_TYPES, ForwardItem};
-use lyncpin_proto::id::Timestamp;
+use lyncpin_protocol::csta::{DeviceRef, EventBody, FORWARDING_TYPES, ForwardItem};
+use lyncpin_protocol::id::Timestamp;
 
 use super::{Monitor, Monitors};
 use crate::Output;

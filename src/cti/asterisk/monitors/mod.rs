@@ -5,11 +5,11 @@ mod device_state;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
-use lyncpin_proto::csta::{DeviceRef, Event, EventBody, LocalState};
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::call::CALLS_MAX;
-use lyncpin_proto::machine::dial_plan::Origin;
-use lyncpin_proto::machine::party::Party;
+use lyncpin_core::numbers::dial_plan::Origin;
+use lyncpin_core::numbers::party::Party;
+use lyncpin_core::session::call::CALLS_MAX;
+use lyncpin_protocol::csta::{DeviceRef, Event, EventBody, LocalState};
+use lyncpin_protocol::id::Timestamp;
 
 pub use self::device_state::{Endpoint, FORWARDING, USER};
 use super::channel::Channel;

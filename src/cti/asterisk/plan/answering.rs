@@ -1,9 +1,9 @@
 //! Answering. A phone with remote control gets a NOTIFY inside the call. Any other phone is called a second time, and
 //! picks up its own ringing call as with a pickup key. So `Dial` and `Queue` get their answer, or a colleague was first.
 
-use lyncpin_proto::config::SideEffect;
-use lyncpin_proto::csta::{ConnectionId, DeviceRef, Failure, LocalState};
-use lyncpin_proto::machine::party::unmarked;
+use lyncpin_config::SideEffect;
+use lyncpin_core::numbers::party::unmarked;
+use lyncpin_protocol::csta::{ConnectionId, DeviceRef, Failure, LocalState};
 
 use super::{Goal, Planner, Step, Steps, fallback};
 use crate::asterisk::actions::{NORMAL_CLEARING, hang_up};

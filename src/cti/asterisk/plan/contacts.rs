@@ -2,8 +2,8 @@
 
 use std::cmp::Reverse;
 
-use lyncpin_proto::config::TalkEvents;
-use lyncpin_proto::csta::Failure;
+use lyncpin_config::TalkEvents;
+use lyncpin_protocol::csta::Failure;
 
 use super::{Planned, Planner, is_plain, setting};
 use crate::asterisk::actions::{read, read_on};

@@ -6,8 +6,8 @@
 //! There the dial plan cannot read the phone's endpoint, and a site may bar calls by it. FreePBX identifies a phone by
 //! its caller ID. A phone with a variable that the stand-in would lose keeps its own channel.
 
-use lyncpin_proto::config::DialChannel;
-use lyncpin_proto::csta::{ConnectionId, Failure, LocalState};
+use lyncpin_config::DialChannel;
+use lyncpin_protocol::csta::{ConnectionId, Failure, LocalState};
 
 use super::{Goal, Planned, Planner, Step, is_plain, setting};
 use crate::asterisk::actions::{NO_EXTENSION, NORMAL_CLEARING, hang_up, look_up, look_up_step, read, read_on};

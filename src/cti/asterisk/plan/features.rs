@@ -1,8 +1,8 @@
 //! Forwarding, do-not-disturb and messages. Asterisk has neither of the first two: the site's dial plan provides them,
 //! and stores them in Asterisk's database under the extension of the user.
 
-use lyncpin_proto::config::{AstDb, SideEffect};
-use lyncpin_proto::csta::{FORWARDING_TYPES, Failure, Features, ForwardItem, Outcome, Service};
+use lyncpin_config::{AstDb, SideEffect};
+use lyncpin_protocol::csta::{FORWARDING_TYPES, Failure, Features, ForwardItem, Outcome, Service};
 
 use super::{Finish, Plan, Planned, Planner, Step, device_of, is_plain, setting};
 use crate::asterisk::actions::{read, read_database};

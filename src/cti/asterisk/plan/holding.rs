@@ -4,8 +4,8 @@
 //! channel leaves its application, so queue logs, call records and recordings continue as in a hold at the phone.
 //! If Asterisk cannot mix the call's codec, the Local channel stays outside, and the other party hears silence.
 
-use lyncpin_proto::config::SideEffect;
-use lyncpin_proto::csta::{ConnectionId, DeviceRef, Failure, LocalState};
+use lyncpin_config::SideEffect;
+use lyncpin_protocol::csta::{ConnectionId, DeviceRef, Failure, LocalState};
 
 use super::answering::{notify, second_call};
 use super::{Goal, Planned, Planner, Step, Steps, end, fallback, is_plain, setting};

@@ -3,9 +3,9 @@
 //! Only the user's direct neighbours are moved, also if they are halves of Local pairs. Everything behind them, such
 //! as a queue or a recording, continues as after a transfer with the phone's own key.
 
-use lyncpin_proto::config::SideEffect;
-use lyncpin_proto::csta::{ConnectionId, Failure, LocalState, Outcome};
-use lyncpin_proto::machine::dial_plan::Origin;
+use lyncpin_config::SideEffect;
+use lyncpin_core::numbers::dial_plan::Origin;
+use lyncpin_protocol::csta::{ConnectionId, Failure, LocalState, Outcome};
 
 use super::features::FREEPBX_CONTEXT;
 use super::{Finish, Goal, Plan, Planned, Planner, Step, Steps, end, setting};

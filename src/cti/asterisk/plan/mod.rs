@@ -14,10 +14,10 @@ mod users;
 
 use std::collections::BTreeSet;
 
-use lyncpin_proto::config::{Cti, SideEffect};
-use lyncpin_proto::csta::{ConnectionId, Failure, LocalState, MonitorObject, Outcome, Service};
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::link::InvokeId;
+use lyncpin_config::{Cti, SideEffect};
+use lyncpin_core::link::InvokeId;
+use lyncpin_protocol::csta::{ConnectionId, Failure, LocalState, MonitorObject, Outcome, Service};
+use lyncpin_protocol::id::Timestamp;
 
 pub use self::features::offered;
 pub use self::users::logged_in_user;

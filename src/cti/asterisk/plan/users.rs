@@ -1,7 +1,7 @@
 //! The user of a phone. FreePBX has its devices and users in Asterisk's database, which also shows that a site has
 //! FreePBX.
 
-use lyncpin_proto::config::AstDb;
+use lyncpin_config::AstDb;
 
 use super::{Planned, Planner, setting};
 use crate::asterisk::actions::{read, read_database};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use lyncpin_proto::machine::call_journal::CallResult;
+use lyncpin_core::call_records::call_journal::CallResult;
 
 use super::*;
 

@@ -7,9 +7,9 @@ mod replay;
 mod site;
 mod undoing;
 
-use lyncpin_proto::csta::{ConnectionId, DeviceRef, Event, EventBody, MonitorObject};
-use lyncpin_proto::machine::link::LoginRefusal;
-use lyncpin_proto::machine::phone_book::NamedPhone;
+use lyncpin_core::link::LoginRefusal;
+use lyncpin_core::people::phone_book::NamedPhone;
+use lyncpin_protocol::csta::{ConnectionId, DeviceRef, Event, EventBody, MonitorObject};
 
 use self::site::Site;
 use super::*;

@@ -1,6 +1,6 @@
 //! A service is done whole or refused whole, also if Asterisk is late.
 
-use lyncpin_proto::csta::{Failure, LocalState};
+use lyncpin_protocol::csta::{Failure, LocalState};
 
 use super::*;
 use crate::asterisk::view::view;

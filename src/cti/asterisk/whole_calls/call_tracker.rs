@@ -11,13 +11,13 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
-use lyncpin_proto::csta::LocalState;
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::call_journal::{CallFailure, CallResult};
-use lyncpin_proto::machine::party::unmarked;
-use lyncpin_proto::machine::whole_call::{Answer, CallChange, CallNews, End, NamedParty, Part, WholeCall};
+use lyncpin_core::call_records::call_journal::{CallFailure, CallResult};
+use lyncpin_core::call_records::whole_call::{Answer, CallChange, CallNews, End, NamedParty, Part, WholeCall};
+use lyncpin_core::numbers::party::unmarked;
+use lyncpin_protocol::csta::LocalState;
+use lyncpin_protocol::id::Timestamp;
 
-use super::questions::Lending;
+use super::queries::Lending;
 use super::{Member, party, party_at};
 use crate::asterisk::channel::{Channel, ChannelId, Presentation, Stage};
 use crate::asterisk::channels::{self, Channels};

@@ -1,9 +1,9 @@
 //! Separates a caller's name from the label that the dial plan has put before it, as in `Sales:Hafen GmbH`.
 
-use lyncpin_proto::machine::device::{NAME_CHARS_MAX, is_name};
-use lyncpin_proto::machine::dial_plan::Origin;
-use lyncpin_proto::machine::party::Party;
-use lyncpin_proto::machine::whole_call::NamedParty;
+use lyncpin_core::call_records::whole_call::NamedParty;
+use lyncpin_core::numbers::device::{NAME_CHARS_MAX, is_name};
+use lyncpin_core::numbers::dial_plan::Origin;
+use lyncpin_core::numbers::party::Party;
 
 use crate::asterisk::party::{is_extension, number};
 

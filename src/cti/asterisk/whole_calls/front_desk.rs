@@ -1,10 +1,10 @@
 //! The parked calls and the queues. Events of queues need a further right, so they are read once a second instead.
 //! Between two readings, the events of the callers' channels keep the lists current.
 
-use lyncpin_proto::alert::{Alert, AlertKind};
-use lyncpin_proto::config::Cti;
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::whole_call::{CallNews, FrontDesk, Queue, QueueMember, WaitingCaller};
+use lyncpin_config::Cti;
+use lyncpin_core::alert::{Alert, AlertKind};
+use lyncpin_core::call_records::whole_call::{CallNews, FrontDesk, Queue, QueueMember, WaitingCaller};
+use lyncpin_protocol::id::Timestamp;
 
 use super::{COLLECT_MS, WholeCalls};
 use crate::Output;

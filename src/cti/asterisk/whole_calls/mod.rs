@@ -11,21 +11,21 @@
 mod call_tracker;
 mod caller_name;
 mod front_desk;
-mod questions;
+mod queries;
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
-use lyncpin_proto::config::Cti;
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::whole_call::{CallNews, NamedParty};
+use lyncpin_config::Cti;
+use lyncpin_core::call_records::whole_call::{CallNews, NamedParty};
+use lyncpin_protocol::id::Timestamp;
 
 use self::call_tracker::CallTracker;
 use self::caller_name::party;
 pub use self::front_desk::FRONT_DESK;
 use self::front_desk::{DeskReader, caller_at};
-use self::questions::Lending;
-pub use self::questions::{GROUP_CHANNEL, TRACES};
+use self::queries::Lending;
+pub use self::queries::{GROUP_CHANNEL, TRACES};
 use super::Output;
 use super::block::Block;
 use super::channel::{Channel, ChannelId, Presentation};
@@ -99,7 +99,7 @@ impl WholeCalls {
             && let Some(tracker) = self.trackers.get_mut(&member.call)
         {
             tracker.hung_up(channel, &member, *cause, now);
-            outputs.extend(questions::query_about_ended(channel, &member, tracker, now));
+            outputs.extend(queries::query_about_ended(channel, &member, tracker, now));
             self.check_at(&member.call, now.after_ms(COLLECT_MS));
         }
         for channel in change.channels.iter().filter_map(|id| channels.get(id)) {
@@ -161,12 +161,12 @@ impl WholeCalls {
             }
             "Newstate" | "Hangup" => {
                 let tracker = self.tracker_of_caller(block.get("Uniqueid"))?;
-                questions::read_traces(tracker, block);
-                return questions::query_place(tracker, channels);
+                queries::read_traces(tracker, block);
+                return queries::query_place(tracker, channels);
             }
             "DialBegin" => {
                 let tracker = self.tracker_of_caller(block.get("Uniqueid"))?;
-                if tracker.queue_step != questions::step(block) {
+                if tracker.queue_step != queries::step(block) {
                     tracker.queue_step.clear();
                 }
             }
@@ -209,7 +209,7 @@ impl WholeCalls {
             None => self.by_link.get(&channel.linked).unwrap_or(&channel.linked).clone(),
         };
 
-        self.search_at.get_or_insert(now.after_ms(questions::SEARCH_EVERY_MS));
+        self.search_at.get_or_insert(now.after_ms(queries::SEARCH_EVERY_MS));
         let tracker = self.trackers.entry(call.clone()).or_insert_with(|| {
             self.calls_begun += 1;
             CallTracker::new(&call, channel, channels, self.calls_begun, !self.is_listed, now)
@@ -219,7 +219,7 @@ impl WholeCalls {
             tracker.links.push(channel.linked.clone());
         }
 
-        let (lending, presentation) = questions::query_about(channel, now, outputs);
+        let (lending, presentation) = queries::query_about(channel, now, outputs);
         self.members.insert(
             channel.id.clone(),
             Member { call, since: now, lending, presentation, is_fetching: None, has_fetched, is_hanging_up: false },

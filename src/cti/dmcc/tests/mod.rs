@@ -2,7 +2,7 @@
 
 mod private;
 
-use lyncpin_proto::csta::{Event, LocalState, MonitorObject};
+use lyncpin_protocol::csta::{Event, LocalState, MonitorObject};
 
 use super::PROTOCOL_BASE;
 use super::*;

@@ -1,6 +1,6 @@
 //! The log-in of the gateway's own session.
 
-use lyncpin_proto::machine::link::LoginRefusal;
+use lyncpin_core::link::LoginRefusal;
 
 use super::*;
 

@@ -5,9 +5,9 @@ mod sessions;
 mod set_status;
 mod subscriptions;
 
-use lyncpin_proto::csta::{DeviceRef, EventBody, LocalState};
-use lyncpin_proto::machine::centre::CentreStatus;
-use lyncpin_proto::machine::phone_book::NamedPhone;
+use lyncpin_core::people::centre::CentreStatus;
+use lyncpin_core::people::phone_book::NamedPhone;
+use lyncpin_protocol::csta::{DeviceRef, EventBody, LocalState};
 use serde_json::{Value, json};
 
 use super::wire::written;

@@ -1,6 +1,6 @@
 //! Users' sessions and subscriptions that the contact centre ends.
 
-use lyncpin_proto::csta::Event;
+use lyncpin_protocol::csta::Event;
 
 use super::*;
 

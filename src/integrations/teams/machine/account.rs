@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use lyncpin_cluster::backoff::Backoff;
-use lyncpin_proto::id::Timestamp;
+use lyncpin_protocol::id::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::{ObjectId, Outcome};

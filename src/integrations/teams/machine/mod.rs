@@ -19,7 +19,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use lyncpin_cluster::backoff::Backoff;
-use lyncpin_proto::id::Timestamp;
+use lyncpin_protocol::id::Timestamp;
 
 use self::account::{Account, Lookups, Task};
 pub(crate) use self::account::{EXPIRY_MINUTES, Mark};

@@ -7,8 +7,8 @@ mod tests;
 use std::fmt;
 
 use base64::prelude::{BASE64_STANDARD, Engine};
-use lyncpin_proto::config::Secret;
-use lyncpin_proto::id::Timestamp;
+use lyncpin_config::Secret;
+use lyncpin_protocol::id::Timestamp;
 use ring::hmac;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;

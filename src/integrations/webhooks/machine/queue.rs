@@ -13,8 +13,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use lyncpin_cluster::backoff::Backoff;
-use lyncpin_proto::config::{WebhookEvent, Webhooks};
-use lyncpin_proto::id::Timestamp;
+use lyncpin_config::{WebhookEvent, Webhooks};
+use lyncpin_protocol::id::Timestamp;
 
 use super::{Attempt, Report};
 

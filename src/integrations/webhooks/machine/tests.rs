@@ -1,8 +1,8 @@
 use std::sync::Arc;
 
-use lyncpin_proto::config::WebhookEvent::{self, Answered, Ended, Ringing};
-use lyncpin_proto::config::{Secret, Webhooks};
-use lyncpin_proto::id::Timestamp;
+use lyncpin_config::WebhookEvent::{self, Answered, Ended, Ringing};
+use lyncpin_config::{Secret, Webhooks};
+use lyncpin_protocol::id::Timestamp;
 
 use super::*;
 

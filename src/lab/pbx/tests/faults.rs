@@ -1,4 +1,4 @@
-use lyncpin_proto::csta::ConnectionId;
+use lyncpin_protocol::csta::ConnectionId;
 
 use super::*;
 

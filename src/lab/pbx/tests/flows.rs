@@ -1,6 +1,6 @@
 //! The call flows, as transcripts in `flows.txt`.
 
-use lyncpin_proto::csta::{ConnectionId, Outcome, Service};
+use lyncpin_protocol::csta::{ConnectionId, Outcome, Service};
 
 use super::short;
 use crate::pbx::{Applied, Due, Model, ModelOptions, OutsideDoes, OutsideRule};
@@ -98,12 +98,13 @@ fn describe(outcome: &Outcome) -> String {
         Outcome::Failed(failure) => format!("{failure:?}"),
         Outcome::SnapshotDevice { calls, .. } => {
             let call =
-                |call: &lyncpin_proto::csta::CallInSnapshot| format!("{} {:?}", id(&call.connection), call.states);
+                |call: &lyncpin_protocol::csta::CallInSnapshot| format!("{} {:?}", id(&call.connection), call.states);
             format!("calls {}", calls.iter().map(call).collect::<Vec<_>>().join(", "))
         }
         Outcome::SnapshotCall { parties, calling, called, correlator } => {
-            let party =
-                |party: &lyncpin_proto::csta::PartyInSnapshot| format!("{} {:?}", id(&party.connection), party.state);
+            let party = |party: &lyncpin_protocol::csta::PartyInSnapshot| {
+                format!("{} {:?}", id(&party.connection), party.state)
+            };
             let parties = parties.iter().map(party).collect::<Vec<_>>().join(", ");
             format!("parties {parties} {calling:?} {called:?} {correlator:?}")
         }

@@ -1,9 +1,9 @@
 //! The gateway's own drivers against this PBX: two codecs that were not written for each other.
 
+use lyncpin_config::{Cti, Secret};
+use lyncpin_core::link::{InvokeId, LinkRequest, Received, SystemStatus};
 use lyncpin_cti::{Driver, Output};
-use lyncpin_proto::config::{Cti, Secret};
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::link::{InvokeId, LinkRequest, Received, SystemStatus};
+use lyncpin_protocol::id::Timestamp;
 
 use super::*;
 
@@ -110,7 +110,7 @@ async fn talk(line: &mut Line) {
     assert_eq!([line.monitor("5101").await, line.monitor("5102").await], ["0", "1"]);
     line.send(2, make_call("5101", "5102")).await;
     let Outcome::MakeCall { calling } = line.answer().await else { panic!() };
-    assert_eq!(calling, lyncpin_proto::csta::ConnectionId::new("1001", "5101"));
+    assert_eq!(calling, lyncpin_protocol::csta::ConnectionId::new("1001", "5101"));
     assert_eq!(
         line.events(4).await,
         [

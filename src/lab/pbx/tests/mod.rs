@@ -10,7 +10,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use lyncpin_cti::csta::frame::{self, Frame, FrameReader};
-use lyncpin_proto::csta::{ED3, Event, EventBody, MonitorObject, Outcome, Payload, Service, decode, encode};
+use lyncpin_protocol::csta::{ED3, Event, EventBody, MonitorObject, Outcome, Payload, Service, decode, encode};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
@@ -170,8 +170,8 @@ pub(super) fn short(event: &EventBody) -> String {
         Transferred { primary, secondary, connections, local, cause, .. }
         | Conferenced { primary, secondary, connections, local, cause, .. } => {
             let name = if matches!(event, Transferred { .. }) { "Transferred" } else { "Conferenced" };
-            let id = |id: &lyncpin_proto::csta::ConnectionId| format!("{}/{}", id.call, id.device);
-            let row = |row: &lyncpin_proto::csta::ConnectionListItem| {
+            let id = |id: &lyncpin_protocol::csta::ConnectionId| format!("{}/{}", id.call, id.device);
+            let row = |row: &lyncpin_protocol::csta::ConnectionListItem| {
                 let old = row.old.as_ref().map_or("-".to_owned(), |old| old.call.clone());
                 format!("{old}>{}", row.new.as_ref().map(id).unwrap_or_default())
             };

@@ -1,4 +1,4 @@
-use lyncpin_proto::csta::{ConnectionId, Failure};
+use lyncpin_protocol::csta::{ConnectionId, Failure};
 
 use super::*;
 

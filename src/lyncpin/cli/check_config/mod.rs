@@ -7,13 +7,13 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::Args;
-use lyncpin_presence as presence;
-use lyncpin_proto::config::{
+use lyncpin_config::{
     Checked, Config, Diagnostic, LastGood, Lines, NO_NAME, Network, Severity, VoterRole, load, reference, sort,
 };
-use lyncpin_proto::text::counted;
-use lyncpin_users::active_directory::{attribute_faults, filter_fault};
-use lyncpin_users::files::{UsersFileWatch, contacts, dial_plan, unknown_groups, unstated_prefix};
+use lyncpin_people::active_directory::{attribute_faults, filter_fault};
+use lyncpin_people::files::{UsersFileWatch, contacts, dial_plan, unknown_groups, unstated_prefix};
+use lyncpin_presence as presence;
+use lyncpin_protocol::text::counted;
 use serde::Serialize;
 
 use super::installed::usual_config;
@@ -267,7 +267,7 @@ fn costly_defaults(Checked { config, lines, .. }: &Checked) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
-    use lyncpin_proto::config::examine;
+    use lyncpin_config::examine;
 
     use super::*;
 

@@ -5,14 +5,13 @@ use std::io::ErrorKind;
 use std::net::{IpAddr, UdpSocket};
 use std::path::{Path, PathBuf};
 
-use lyncpin_admin as admin;
+use lyncpin_config::{Config, Cti, Diagnostic, ListenAddress, MailSecurity, SecretError, SecretSource, files};
+use lyncpin_core::alert::EXPIRES_SOON_S;
 use lyncpin_cti::icws::{Accounts, AccountsError};
 use lyncpin_integrations::webhooks::machine::SigningKey;
 use lyncpin_node::clock::seconds_until;
 use lyncpin_node::store;
 use lyncpin_node::transport::{CertificateFacts, TlsError, TlsFiles, library_tls};
-use lyncpin_proto::alert::EXPIRES_SOON_S;
-use lyncpin_proto::config::{Config, Cti, Diagnostic, ListenAddress, MailSecurity, SecretError, SecretSource, files};
 use rustix::fs::{Access, access};
 
 use super::super::serve::chain;
@@ -92,8 +91,8 @@ fn certificates(config: &Config) -> Vec<Diagnostic> {
         files.check()?;
         Ok(store::cluster_node::certificates::check(&config.cluster)?)
     }));
-    diagnostics.extend(of_admin.diagnostics(|_| Ok(admin::check_certificate(admin)?)));
-    diagnostics.extend(of_page.diagnostics(|_| Ok(admin::check_certificate(&page)?)));
+    diagnostics.extend(of_admin.diagnostics(|_| Ok(lyncpin_http::check_certificate(admin)?)));
+    diagnostics.extend(of_page.diagnostics(|_| Ok(lyncpin_http::check_certificate(&page)?)));
     diagnostics
 }
 
@@ -302,7 +301,7 @@ fn secrets(config: &Config) -> Vec<Diagnostic> {
                     .allowed("the secret begins or ends with a blank; `echo secret > file` on Windows leaves one")
                     .remedy("remove it, unless it is meant"),
             ),
-            Ok(secret) if name == "admin.secret" => admin::check_secret(secret).err().map(|error| {
+            Ok(secret) if name == "admin.secret" => lyncpin_http::check_secret(secret).err().map(|error| {
                 let diagnostic = Diagnostic::fault("secret_unfit", key).allowed(chain(&error));
                 diagnostic.remedy("make a hash with `lyncpin ctl hash`")
             }),

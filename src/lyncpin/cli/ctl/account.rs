@@ -4,9 +4,9 @@ use std::io::Write;
 
 use clap::Subcommand;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
-use lyncpin_admin::Role;
-use lyncpin_site::accounts::routes::accounts::{AccountChange, AccountView, NewAccount};
-use lyncpin_site::phone_page::tokens::{CreatedTokenView, TokenView};
+use lyncpin_http::Role;
+use lyncpin_people::accounts::routes::accounts::{AccountChange, AccountView, NewAccount};
+use lyncpin_phone_page::tokens::{CreatedTokenView, TokenView};
 use serde_json::json;
 
 use super::call::{Call, Method, escaped};

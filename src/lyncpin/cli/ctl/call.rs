@@ -10,12 +10,12 @@ use std::sync::mpsc;
 use std::time::Duration;
 
 use clap::Args;
-use lyncpin_admin::{NodeView, OPERATOR_HEADER};
-use lyncpin_node::countdown::StallTimer;
+use lyncpin_config::{SecretError, SecretSource, load, pem};
+use lyncpin_http::{NodeView, OPERATOR_HEADER};
+use lyncpin_node::stall_timer::StallTimer;
 use lyncpin_node::transport::is_about_certificate;
-use lyncpin_proto::config::{SecretError, SecretSource, load, pem};
-use lyncpin_proto::text::counted;
-use lyncpin_site::accounts::routes::sign_in::SignedInView;
+use lyncpin_people::accounts::routes::sign_in::SignedInView;
+use lyncpin_protocol::text::counted;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Value, json};
 use ureq::http::Response;
@@ -406,7 +406,7 @@ mod tests {
         let secret = SecretSource::File(file.clone());
         std::fs::write(&file, "a long enough token\n").unwrap();
         assert_eq!(token_of(&secret).unwrap(), "a long enough token");
-        std::fs::write(&file, lyncpin_admin::hash_of("a long enough token").unwrap()).unwrap();
+        std::fs::write(&file, lyncpin_http::hash_of("a long enough token").unwrap()).unwrap();
         let error = token_of(&secret).unwrap_err().to_string();
         assert!(error.contains("has the hash") && error.contains(&*file.to_string_lossy()), "{error}");
         std::fs::remove_file(&file).unwrap();

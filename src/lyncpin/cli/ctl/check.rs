@@ -6,7 +6,7 @@ use std::sync::mpsc;
 use std::time::Duration;
 
 use clap::Args;
-use lyncpin_admin::{ClusterView, HealthStatus, Level};
+use lyncpin_http::{ClusterView, HealthStatus, Level};
 use serde_json::json;
 
 use super::call::{Call, NodeOptions};

@@ -10,12 +10,12 @@ use std::time::{Duration, Instant};
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use clap::Subcommand;
-use lyncpin_admin::Done;
+use lyncpin_config::site::{ConfigFile, Kind, MACHINE_KEYS, SECTIONS, STORED, Sections, set, visit};
+use lyncpin_config::{SecretSource, UNREADABLE, decode_settings, write_private_with};
+use lyncpin_http::Done;
 use lyncpin_node::clock::utc;
-use lyncpin_node::countdown::StallTimer;
-use lyncpin_proto::config::site::{ConfigFile, Kind, MACHINE_KEYS, SECTIONS, STORED, Sections, set, visit};
-use lyncpin_proto::config::{SecretSource, UNREADABLE, decode_settings, write_private_with};
-use lyncpin_site::settings::view::{SettingsChange, SettingsChangedView, SettingsVersionView, SettingsView};
+use lyncpin_node::stall_timer::StallTimer;
+use lyncpin_ops::settings::view::{SettingsChange, SettingsChangedView, SettingsVersionView, SettingsView};
 use serde_json::{Value, json};
 use toml_edit::{DocumentMut, Item};
 

@@ -9,7 +9,7 @@ use lyncpin_node::history::{Kind, now_ms};
 
 use super::{Call, Failed, escaped, print_json, read, table};
 use crate::cli::duration;
-use crate::gateway::backend::routes::history::{HistoryEntryView, HistoryView};
+use crate::gateway::routes::history::{HistoryEntryView, HistoryView};
 
 /// List what happened on all nodes: refused sign-ins, sessions, calls, failovers, changes by administrators.
 #[derive(Debug, Args)]

@@ -19,8 +19,8 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
-use lyncpin_admin::{ClusterView, Done, HealthStatus, LinkView, NodeView, RefusalView, SessionView};
-use lyncpin_proto::config::write_private;
+use lyncpin_config::write_private;
+use lyncpin_http::{ClusterView, Done, HealthStatus, LinkView, NodeView, RefusalView, SessionView};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -346,6 +346,6 @@ fn hash(out: &mut impl Write) -> Result<(), Failed> {
     if token.len() < 16 {
         return Err(Failed::Reason("expected a token of 16 characters or more on standard input".to_owned()));
     }
-    let hash = lyncpin_admin::hash_of(token).ok_or_else(|| Failed::Reason("there is no randomness".to_owned()))?;
+    let hash = lyncpin_http::hash_of(token).ok_or_else(|| Failed::Reason("there is no randomness".to_owned()))?;
     Ok(writeln!(out, "{hash}")?)
 }

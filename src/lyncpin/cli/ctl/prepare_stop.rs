@@ -16,11 +16,11 @@ use std::thread::{self, sleep};
 use std::time::{Duration, Instant};
 
 use clap::Args;
-use lyncpin_admin::stop::{self, Stop};
-use lyncpin_admin::{ClusterView, Done, NodeView, SeenNode};
 use lyncpin_cluster::wire::{OUTDATED_REMEDY, is_outdated};
-use lyncpin_proto::config::load;
-use lyncpin_site::turn::{BALANCER_DELAY, HOLD_MAX, RestartLockError};
+use lyncpin_config::load;
+use lyncpin_http::health::stop::{self, Stop};
+use lyncpin_http::{ClusterView, Done, NodeView, SeenNode};
+use lyncpin_ops::restart_lock::{BALANCER_DELAY, HOLD_MAX, RestartLockError};
 use serde_json::json;
 
 use super::{Call, Failed, Method, NodeOptions, print_json, printable, read};

@@ -7,8 +7,8 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::Args;
+use lyncpin_config::load;
 use lyncpin_node::store::cluster_node::recovery::{self, Survey};
-use lyncpin_proto::config::load;
 use serde_json::json;
 
 use super::Failed;

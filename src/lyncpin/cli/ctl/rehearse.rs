@@ -3,7 +3,7 @@
 use std::io::Write;
 use std::time::{Duration, Instant};
 
-use lyncpin_site::pair_address::rehearsal::RehearsalView;
+use lyncpin_ops::failover_test::RehearsalView;
 use serde_json::json;
 
 use super::call::{Call, Method};

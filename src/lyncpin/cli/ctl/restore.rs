@@ -4,8 +4,8 @@ use std::fs::File;
 use std::io::Write;
 use std::path::Path;
 
-use lyncpin_proto::text::counted;
-use lyncpin_site::backup::view::RestoredView;
+use lyncpin_ops::backup::view::RestoredView;
+use lyncpin_protocol::text::counted;
 
 use super::{Call, Failed, print_json, read};
 

@@ -5,10 +5,10 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
+use lyncpin_config::pem;
 use lyncpin_node::transport::FileForm;
-use lyncpin_proto::config::pem;
-use lyncpin_site::setup::routes::{BalancerView, JoinTokenView};
-use lyncpin_site::setup::token::MachineRole;
+use lyncpin_ops::setup::routes::{BalancerView, JoinTokenView};
+use lyncpin_ops::setup::token::MachineRole;
 use serde_json::json;
 
 use super::call::{Call, Method};

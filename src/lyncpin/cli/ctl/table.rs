@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 use std::io::{self, Write};
 
-use lyncpin_admin::{
+use lyncpin_http::{
     AlertView, CallView, ClusterView, HealthStatus, LinkView, NearestView, NodeView, Readiness, RefusalView, SeenNode,
     ServiceView, SessionView, TakeoverView,
 };
 use lyncpin_node::clock::now_ms;
-use lyncpin_proto::text::counted;
+use lyncpin_protocol::text::counted;
 
 /// Writes rows below a header. Each column is as wide as its longest cell.
 pub fn table(out: &mut impl Write, head: &[&str], rows: &[Vec<String>]) -> io::Result<()> {
@@ -374,8 +374,8 @@ fn bytes(bytes: u64) -> String {
 
 #[cfg(test)]
 mod tests {
-    use lyncpin_admin::{DrainEndedView, DrainedView};
-    use lyncpin_proto::alert::Alert;
+    use lyncpin_core::alert::Alert;
+    use lyncpin_http::{DrainEndedView, DrainedView};
 
     use super::*;
 

@@ -5,9 +5,9 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
+use lyncpin_config::create_private;
 use lyncpin_node::trace::{Capture, Direction, Line, LineKind};
-use lyncpin_proto::config::create_private;
-use lyncpin_proto::text::counted;
+use lyncpin_protocol::text::counted;
 
 use super::Failed;
 use super::call::Call;

@@ -1,6 +1,6 @@
 //! The page of all keys, from `settings!`.
 
-use lyncpin_proto::config::site::{Field, Kind, MACHINE_KEYS, SECTIONS, all_fields};
+use lyncpin_config::site::{Field, Kind, MACHINE_KEYS, SECTIONS, all_fields};
 
 use super::{Page, code, prose};
 

@@ -9,13 +9,13 @@ use std::sync::Arc;
 use std::thread::available_parallelism;
 
 use clap::Args;
+use lyncpin_config::site::Merged;
+use lyncpin_config::{Checked, Config, Diagnostic, LastGood, Lines, load};
 use lyncpin_lab::embedded;
 use lyncpin_lab::pbx::PbxLab;
 use lyncpin_node::transport::{RESERVE_MAX, raise_limit, take_inherited_sockets};
-use lyncpin_proto::config::site::Merged;
-use lyncpin_proto::config::{Checked, Config, Diagnostic, LastGood, Lines, load};
-use lyncpin_site::settings::NodeSettings;
-use lyncpin_users::files::{NO_COPY, UsersFileWatch};
+use lyncpin_ops::settings::NodeSettings;
+use lyncpin_people::files::{NO_COPY, UsersFileWatch};
 use tracing::{error, info, warn};
 
 use self::process::Process;

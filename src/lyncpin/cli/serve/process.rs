@@ -7,13 +7,13 @@ use std::process::ExitCode;
 use std::sync::Arc;
 
 use actix_rt::Arbiter;
-use lyncpin_admin::AdminServer;
+use lyncpin_config::PhonePage;
+use lyncpin_config::site::Merged;
+use lyncpin_http::AdminServer;
 use lyncpin_node::actor::hang_watch::HangWatch;
 use lyncpin_node::runtime::spawn_blocking;
-use lyncpin_proto::config::PhonePage;
-use lyncpin_proto::config::site::Merged;
-use lyncpin_site::phone_page::server::serve_phone_page;
-use lyncpin_site::settings::NodeSettings;
+use lyncpin_ops::settings::NodeSettings;
+use lyncpin_phone_page::server::serve_phone_page;
 use tokio::task::LocalSet;
 use tracing::{error, info, warn};
 

@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 
 use clap::Args;
-use lyncpin_proto::config::site::KeyRing;
-use lyncpin_proto::text::counted;
-use lyncpin_site::backup::SavedSite;
+use lyncpin_config::site::KeyRing;
+use lyncpin_ops::backup::SavedSite;
+use lyncpin_protocol::text::counted;
 
 use super::SetupError;
 use super::location::Location;

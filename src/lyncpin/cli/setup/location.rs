@@ -2,9 +2,9 @@
 
 use std::net::{IpAddr, SocketAddr, TcpListener};
 
+use lyncpin_config::ListenAddress;
+use lyncpin_config::site::{Sections, set, value_at};
 use lyncpin_node::transport::{any_address, is_own_address};
-use lyncpin_proto::config::ListenAddress;
-use lyncpin_proto::config::site::{Sections, set, value_at};
 use serde_json::{Value, json};
 
 use super::SetupError;

@@ -16,9 +16,9 @@ use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
 
-use lyncpin_site::pair_address::address_agent::AddressError;
-use lyncpin_site::setup::authority::CertificateError;
-use lyncpin_site::setup::token::MalformedToken;
+use lyncpin_ops::setup::authority::CertificateError;
+use lyncpin_ops::setup::token::MalformedToken;
+use lyncpin_ops::virtual_ip::address_agent::AddressError;
 
 pub(super) use self::check_backup::CheckBackup;
 pub use self::init::Init;

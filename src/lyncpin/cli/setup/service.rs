@@ -8,10 +8,10 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
-use lyncpin_admin::NodeView;
-use lyncpin_proto::config::site::Merged;
-use lyncpin_site::setup::HTTPS_PORT;
-use lyncpin_site::setup::token::MachineRole;
+use lyncpin_config::site::Merged;
+use lyncpin_http::NodeView;
+use lyncpin_ops::setup::HTTPS_PORT;
+use lyncpin_ops::setup::token::MachineRole;
 
 use super::SetupError;
 use super::installation::{ADMIN_TOKEN, Installation};

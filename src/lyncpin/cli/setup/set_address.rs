@@ -9,10 +9,10 @@ use std::process::ExitCode;
 use std::str::FromStr;
 
 use clap::Args;
-use lyncpin_proto::config::{Cluster, Machine, load};
-use lyncpin_site::setup::credentials::page_names;
-use lyncpin_site::setup::token::MachineRole;
-use lyncpin_site::setup::{ADMIN_PORT, VOTER_PORT};
+use lyncpin_config::{Cluster, Machine, load};
+use lyncpin_ops::setup::credentials::page_names;
+use lyncpin_ops::setup::token::MachineRole;
+use lyncpin_ops::setup::{ADMIN_PORT, VOTER_PORT};
 use toml_edit::{DocumentMut, Item};
 
 use super::SetupError;

@@ -9,7 +9,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use lyncpin_admin::Role;
+use lyncpin_http::Role;
 use lyncpin_lab::accounts::{account, line_of};
 use lyncpin_lab::graph::Graph;
 use lyncpin_lab::pair::Pair;
@@ -19,8 +19,8 @@ use lyncpin_lab::pbx_control::PbxControl;
 use lyncpin_lab::process::free_address;
 use lyncpin_lab::webhook_receiver::{Received, Receiver, SECRET};
 use lyncpin_node::runtime::{spawn_blocking, spawn_task};
-use lyncpin_proto::csta::LocalState;
-use lyncpin_site::accounts::routes::accounts::AccountView;
+use lyncpin_people::accounts::routes::accounts::AccountView;
+use lyncpin_protocol::csta::LocalState;
 use serde_json::json;
 use tokio::time::{sleep, timeout};
 

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use lyncpin_cluster::node::failure_detector::FENCED_LOG_LINE;
 use lyncpin_lab::load_generator::{LoadMix, LoadResults};
 use lyncpin_lab::pbx::{Entry, Occurrence, stop_server};
-use lyncpin_proto::csta::Service;
+use lyncpin_protocol::csta::Service;
 
 use super::commands::{Commands, accounts};
 use super::report::{Pause, Report};

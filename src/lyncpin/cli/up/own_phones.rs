@@ -8,10 +8,10 @@ use std::path::PathBuf;
 use std::process::{Command, ExitCode};
 
 use clap::Args;
+use lyncpin_config::CtiAddress;
 use lyncpin_lab::pair::{Addresses, Pair};
 use lyncpin_lab::process::free_address;
 use lyncpin_node::client::UserOptions;
-use lyncpin_proto::config::CtiAddress;
 
 use super::screen::Screen;
 use super::site::{addresses, configure_with};

@@ -17,7 +17,7 @@ use lyncpin_lab::process::free_address;
 use lyncpin_node::runtime::spawn_task;
 use lyncpin_presence::machine::LyncPresence;
 use lyncpin_presence::machine::rules::CALL_TOKEN;
-use lyncpin_proto::text::counted;
+use lyncpin_protocol::text::counted;
 use serde::de::DeserializeOwned;
 use tokio::task::JoinHandle;
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use lyncpin_node::client::{Call, CallView, FrontEnd, FrontEndOptions, Phase, RccUser, Reply, Unanswered};
 use lyncpin_node::runtime::spawn_task;
-use lyncpin_proto::csta::Failure;
+use lyncpin_protocol::csta::Failure;
 use tokio::sync::mpsc;
 
 use super::own_phones::Phone;

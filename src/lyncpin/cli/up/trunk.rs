@@ -10,7 +10,7 @@ use std::time::Duration;
 use lyncpin_lab::process::free_address;
 use lyncpin_lab::random::Rng;
 use lyncpin_lab::trunk::{Answering, Phase, Sides};
-use lyncpin_proto::text::counted;
+use lyncpin_protocol::text::counted;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
 

@@ -6,11 +6,11 @@ use std::io::{Read, Write};
 use std::path::PathBuf;
 
 use clap::Args;
-use lyncpin_proto::config::{Encoding, NotText};
-use lyncpin_proto::text::counted;
-use lyncpin_users::files::workbook;
-use lyncpin_users::identity::{Answers, QuestionsView};
-use lyncpin_users::view::{ImportChangeView, ImportView};
+use lyncpin_config::{Encoding, NotText};
+use lyncpin_people::files::workbook;
+use lyncpin_people::identity::{Answers, QuestionsView};
+use lyncpin_people::user_list::view::{ImportChangeView, ImportView};
+use lyncpin_protocol::text::counted;
 
 use super::print_groups;
 use crate::cli::ctl::{Call, Failed, Method, escaped, print_json, read, table};

@@ -6,10 +6,10 @@ use std::io::{self, Write};
 use std::process::ExitCode;
 
 use clap::{ArgGroup, Args, Subcommand};
-use lyncpin_proto::machine::user_list::Source;
-use lyncpin_users::files::workbook;
-use lyncpin_users::identity::{Answers, QuestionView, QuestionsView};
-use lyncpin_users::view::{EnteredUser, ListedUserView, users_csv};
+use lyncpin_core::people::user_list::Source;
+use lyncpin_people::files::workbook;
+use lyncpin_people::identity::{Answers, QuestionView, QuestionsView};
+use lyncpin_people::user_list::view::{EnteredUser, ListedUserView, users_csv};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 

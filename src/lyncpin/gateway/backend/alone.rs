@@ -1,8 +1,8 @@
 //! The administrators' view of a node that serves alone.
 
+use lyncpin_core::alert::{Alert, AlertKind};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::history::{Entry, Kind};
-use lyncpin_proto::alert::{Alert, AlertKind};
 
 pub(super) fn alert(node: &Node) -> Option<Alert> {
     let message = "it has no quorum and serves alone: clients sign in again, sessions are not replicated, users and \

@@ -1,10 +1,10 @@
 //! Problems that real users meet: all their recent calls, events or sign-ins have failed.
 
+use lyncpin_core::alert::{Alert, AlertKind};
+use lyncpin_core::attempts::AllFailed;
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::node::refusals::Attempt;
-use lyncpin_proto::alert::{Alert, AlertKind};
-use lyncpin_proto::machine::attempts::AllFailed;
-use lyncpin_proto::text::counted;
+use lyncpin_protocol::text::counted;
 
 pub(super) fn undelivered_events(node: &Node) -> Option<Alert> {
     let ((host, port), sessions) =

@@ -2,12 +2,12 @@
 
 use std::ops::RangeInclusive;
 
+use lyncpin_core::alert::{Alert, AlertKind};
 use lyncpin_node::clock::{now_ms, utc};
 use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_node::store::cluster_node::certificates::{Dates, TlsFailure};
 use lyncpin_node::store::pair_clock::Differences;
-use lyncpin_proto::alert::{Alert, AlertKind};
-use lyncpin_proto::text::counted;
+use lyncpin_protocol::text::counted;
 
 pub(super) fn alerts(pair: &ClusterNode) -> Vec<Alert> {
     let mut alerts = clock_alerts(pair.clock_differences());

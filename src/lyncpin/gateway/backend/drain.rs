@@ -9,8 +9,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
-use lyncpin_admin::stop::{self, Stop};
-use lyncpin_admin::{
+use lyncpin_http::health::stop::{self, Stop};
+use lyncpin_http::{
     ApiError, Backend, ClusterView, Done, DrainEndedView, DrainedView, NodeCommand, Refusal, SeenNode, ServiceView,
 };
 use lyncpin_node::actor::failover::handover;
@@ -19,8 +19,8 @@ use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::tasks::has_panicked;
 use lyncpin_node::runtime::spawn_task;
 use lyncpin_node::store::cluster_node::ClusterNode;
-use lyncpin_proto::text::counted;
-use lyncpin_site::turn::{self, StopLock, applying_settings};
+use lyncpin_ops::restart_lock::{self, StopLock, applying_settings};
+use lyncpin_protocol::text::counted;
 use parking_lot::Mutex;
 use tracing::warn;
 
@@ -331,7 +331,7 @@ impl NodeBackend {
         loop {
             let mut cluster = cluster_view(pair, self.node()).await;
             if cluster.spare_failures > 0 {
-                cluster.alerts.extend(turn::find_cut(pair).await);
+                cluster.alerts.extend(restart_lock::find_cut(pair).await);
             }
             let judged = stop::judge(&cluster, &self.name);
             if judged == Stop::Harmless || started_at.elapsed() >= TRANSIENT_MAX {
@@ -421,7 +421,7 @@ fn no_other_node_serves(
 
 #[cfg(test)]
 mod tests {
-    use lyncpin_admin::NodeView;
+    use lyncpin_http::NodeView;
 
     use super::*;
 

@@ -3,19 +3,21 @@
 use std::cmp::Reverse;
 use std::collections::HashSet;
 
-use lyncpin_admin::Backend;
-use lyncpin_admin::feature::peers::{AdminRequest, request_all};
+use lyncpin_core::alert::{Alert, AlertKind};
+use lyncpin_http::Backend;
+use lyncpin_http::feature::peers::{AdminRequest, request_all};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::peer_request::RequestError;
 use lyncpin_node::clock::wall_ms;
 use lyncpin_node::history::{Entry, Kind, Query, Span};
 use lyncpin_node::runtime::{run_blocking, spawn_blocking};
 use lyncpin_node::store::cluster_node::ClusterNode;
-use lyncpin_proto::alert::{Alert, AlertKind};
 
 use super::NodeBackend;
 use super::refusals::hint_of;
-use super::routes::history::{HistoryEntryView, HistoryFiguresView, HistoryView, MissingNodeView, NodePointsView};
+use crate::gateway::routes::history::{
+    HistoryEntryView, HistoryFiguresView, HistoryView, MissingNodeView, NodePointsView,
+};
 
 /// Both nodes notice the loss of a third one within this time.
 const DUPLICATE_WINDOW_MS: u64 = 30_000;
@@ -36,7 +38,7 @@ fn missing(node: String, error: &RequestError) -> MissingNodeView {
 }
 
 /// The selected entries of every node that answers.
-pub(super) async fn collect_entries(backend: &dyn Backend, query: Query) -> HistoryView {
+pub(crate) async fn collect_entries(backend: &dyn Backend, query: Query) -> HistoryView {
     let this_node = NodeBackend::of(backend);
     let max = query.max;
     // One more shows whether there are more.
@@ -129,7 +131,7 @@ fn entry_view(node: &str, entry: Entry) -> HistoryEntryView {
 }
 
 /// The figures of every node that answers, for a graph that ends now.
-pub(super) async fn collect_figures(backend: &dyn Backend, span: Span) -> HistoryFiguresView {
+pub(crate) async fn collect_figures(backend: &dyn Backend, span: Span) -> HistoryFiguresView {
     let now_ms = wall_ms();
     let mut parts = match backend.feature::<ClusterNode>() {
         Ok(pair) => request_all(&pair, &AdminRequest::Points { span, now_ms }).await,

@@ -4,13 +4,13 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use lyncpin_admin::LinkView;
+use lyncpin_core::alert::{Alert, AlertKind};
+use lyncpin_core::people::user_index::UserIndex;
+use lyncpin_http::LinkView;
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::node::link_status::{LinkCheck, LinkStatus, QueryStatus};
 use lyncpin_node::actor::node::links::LinkEntry;
-use lyncpin_proto::alert::{Alert, AlertKind};
-use lyncpin_proto::machine::directory::UserIndex;
-use lyncpin_proto::text::listed;
+use lyncpin_protocol::text::listed;
 use tokio::time::{sleep, timeout};
 
 use super::NodeBackend;

@@ -5,16 +5,15 @@ mod attempts;
 mod clocks;
 pub(super) mod cluster_status;
 mod drain;
-mod history;
+pub(super) mod history;
 pub(super) mod links;
-mod peer_requests;
+pub(super) mod peer_requests;
 mod refusals;
 mod reload;
-pub mod routes;
 mod session_views;
 pub(super) mod starting;
 pub(super) mod store_alerts;
-mod trace_target;
+pub(super) mod trace_target;
 mod voter_alerts;
 pub(super) mod witness;
 
@@ -26,9 +25,11 @@ use std::time::{Duration, Instant};
 
 use actix_rt::ArbiterHandle;
 use futures_util::future::{BoxFuture, join_all};
-use lyncpin_admin::feature::status::{LOCAL_WAIT, PublishedStatus, Report};
-use lyncpin_admin::feature::tls::Certificates;
-use lyncpin_admin::{
+use lyncpin_config::site::Merged;
+use lyncpin_core::alert::Alert;
+use lyncpin_http::feature::status::{LOCAL_WAIT, PublishedStatus, Report};
+use lyncpin_http::feature::tls::Certificates;
+use lyncpin_http::{
     AlertSource, ApiError, Backend, ClusterView, Done, Figures, LinkView, NodeCommand, NodeView, NotReady, Refusal,
     RefusalView, ServiceView, SessionView,
 };
@@ -37,8 +38,6 @@ use lyncpin_node::memory_limit::MemoryLimit;
 use lyncpin_node::store::Records;
 use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_node::transport::{TlsClient, are_short};
-use lyncpin_proto::alert::Alert;
-use lyncpin_proto::config::site::Merged;
 use tokio::sync::oneshot;
 use tokio::time::timeout;
 
@@ -84,7 +83,7 @@ pub struct NodeBackend {
 
 impl NodeBackend {
     /// `None`: it is a witness, or a node that is starting.
-    fn of(backend: &dyn Backend) -> Option<&Self> {
+    pub(super) fn of(backend: &dyn Backend) -> Option<&Self> {
         (backend as &dyn Any).downcast_ref()
     }
 
@@ -143,7 +142,7 @@ impl NodeBackend {
         self.features.settings.next_settings().await
     }
 
-    fn pair(&self) -> Result<&ClusterNode, ApiError> {
+    pub(super) fn pair(&self) -> Result<&ClusterNode, ApiError> {
         Ok(self.node.pair.as_ref().ok_or(Refusal::NoPair)?)
     }
 }

@@ -3,17 +3,16 @@
 use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
-use lyncpin_admin::feature::peers::{AdminRequest, request_one};
-use lyncpin_admin::{ApiError, Author, Backend, Done, Failure, NodeCommand, Refusal};
+use lyncpin_http::feature::peers::{AdminRequest, request_one};
+use lyncpin_http::{ApiError, Author, Backend, Done, Failure, NodeCommand, Refusal};
 use lyncpin_node::actor::peers::{EncodedReply, FeatureService, encode_reply};
 use lyncpin_node::history::{Entry, Kind};
 use lyncpin_node::logging::AUDIT;
 use lyncpin_node::runtime::{spawn_blocking, spawn_task};
 use lyncpin_node::store::Peers;
 use lyncpin_node::store::cluster_node::ClusterNode;
-use lyncpin_site::pair_address::rehearsal::FailoverTest;
-use lyncpin_site::phone_page;
-use lyncpin_site::turn::{self, StopLock};
+use lyncpin_ops::failover_test::FailoverTest;
+use lyncpin_ops::restart_lock::{self, StopLock};
 use serde_json::value::RawValue;
 use tracing::info;
 
@@ -25,7 +24,7 @@ impl FeatureService for NodeBackend {
     }
 
     fn answer_phone_page(self: Arc<Self>, request: Box<RawValue>) -> BoxFuture<'static, EncodedReply> {
-        Box::pin(phone_page::home::answer(self.features.phone_page.phones.clone(), request))
+        Box::pin(lyncpin_phone_page::home::answer(self.features.phone_page.phones.clone(), request))
     }
 }
 
@@ -47,7 +46,7 @@ async fn answer(backend: Arc<NodeBackend>, from: String, request: Box<RawValue>)
         AdminRequest::Services => encode_reply(&backend.features.phone_check.own_services()),
         AdminRequest::SilentMachines => {
             let pair = backend.pair()?;
-            encode_reply(&turn::silent_machines(pair).await)
+            encode_reply(&restart_lock::silent_machines(pair).await)
         }
         AdminRequest::RestartLock(request) => {
             let stop_lock = (&*backend as &dyn Backend).feature::<StopLock>()?;
@@ -61,7 +60,7 @@ async fn answer(backend: Arc<NodeBackend>, from: String, request: Box<RawValue>)
 }
 
 /// Lets another node carry out a command.
-pub(super) async fn execute_at(
+pub(crate) async fn execute_at(
     pair: &ClusterNode,
     node: &str,
     command: NodeCommand,
@@ -78,7 +77,7 @@ pub(super) async fn execute_at(
 impl NodeBackend {
     /// Carries out a command, with its author in the audit lines and in the history of this node. `through`: the
     /// node that received the request.
-    pub(super) async fn execute_for(
+    pub(crate) async fn execute_for(
         &self,
         command: NodeCommand,
         author: Author,

@@ -6,21 +6,21 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use lyncpin_admin::{NearestView, RefusalView};
+use lyncpin_core::dialog::refusal::Refusal;
+use lyncpin_core::people::nearest::nearest;
+use lyncpin_core::people::person_id::Address;
+use lyncpin_core::people::phone_book::PhoneBook;
+use lyncpin_core::people::user_index::{UserIndex, user_hash};
+use lyncpin_core::people::user_list::Source;
+use lyncpin_http::{NearestView, RefusalView};
 use lyncpin_node::actor::node::refusals::RefusedSignIn;
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::spawn_blocking;
-use lyncpin_proto::machine::directory::{UserIndex, user_hash};
-use lyncpin_proto::machine::nearest::nearest;
-use lyncpin_proto::machine::person_id::Address;
-use lyncpin_proto::machine::phone_book::PhoneBook;
-use lyncpin_proto::machine::refusal::Refusal;
-use lyncpin_proto::machine::user_list::Source;
-use lyncpin_site::accounts::phone_problem::PageRefusal;
-use lyncpin_site::people::PersonRegistry;
-use lyncpin_site::phone_page::PhonePage;
-use lyncpin_users::active_directory::LeftOutAccounts;
-use lyncpin_users::{InUse, UserList};
+use lyncpin_people::accounts::phone_problem::PageRefusal;
+use lyncpin_people::active_directory::LeftOutAccounts;
+use lyncpin_people::registry::PersonRegistry;
+use lyncpin_people::user_list::{InUse, UserList};
+use lyncpin_phone_page::PhonePage;
 use parking_lot::Mutex;
 
 use super::NodeBackend;
@@ -177,7 +177,7 @@ impl NodeBackend {
     }
 
     /// Searches on a thread that serves no session.
-    pub(super) async fn with_nearest(&self, refusals: Vec<RefusalView>) -> Vec<RefusalView> {
+    pub(crate) async fn with_nearest(&self, refusals: Vec<RefusalView>) -> Vec<RefusalView> {
         if refusals.is_empty() {
             return refusals;
         }
@@ -200,12 +200,12 @@ impl NodeBackend {
 
 #[cfg(test)]
 mod tests {
+    use lyncpin_config::Config;
+    use lyncpin_core::people::user_list::{People, Person};
     use lyncpin_node::store::{MemoryStore, Records};
-    use lyncpin_proto::config::Config;
-    use lyncpin_proto::machine::user_list::{People, Person};
-    use lyncpin_users::FileRead;
-    use lyncpin_users::active_directory::{LeftOut, WhyLeftOut, by_reason};
-    use lyncpin_users::files::{Appearance, FileUsers};
+    use lyncpin_people::active_directory::{LeftOut, WhyLeftOut, by_reason};
+    use lyncpin_people::files::{Appearance, FileUsers};
+    use lyncpin_people::user_list::FileRead;
 
     use super::*;
 

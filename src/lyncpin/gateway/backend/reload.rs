@@ -1,17 +1,16 @@
 //! Reloads users and certificates from their files, on `lyncpin ctl reload` or SIGHUP. Links then try refused
 //! passwords again, and presence ends its pauses.
 
-use lyncpin_admin::Failure;
-use lyncpin_admin::{ApiError, Done};
+use lyncpin_core::alert::AlertKind;
+use lyncpin_http::{ApiError, Done, Failure};
 use lyncpin_node::actor::node::link_status::LinkCheck;
 use lyncpin_node::runtime::spawn_blocking;
-use lyncpin_proto::alert::AlertKind;
 
 use super::NodeBackend;
 use crate::gateway::file_checks::require_answers;
 
 impl NodeBackend {
-    pub(super) async fn reload(&self) -> Result<Done, ApiError> {
+    pub(crate) async fn reload(&self) -> Result<Done, ApiError> {
         for link in self.node.links.iter() {
             link.check_soon(LinkCheck::RetryPasswords);
         }

@@ -2,18 +2,18 @@
 
 use std::collections::BTreeMap;
 
-use lyncpin_admin::{CallView, RefusedPhoneView, RefusedPhonesView, ServerPhonesView, SessionView};
+use lyncpin_core::numbers::device::is_address;
+use lyncpin_core::people::phone_book::{PhoneBook, sort_key};
+use lyncpin_core::session::Session;
+use lyncpin_core::session::call::Call;
+use lyncpin_core::sort_order::SortOrder;
+use lyncpin_http::{CallView, RefusedPhoneView, RefusedPhonesView, ServerPhonesView, SessionView};
 use lyncpin_node::actor::node::refusals::RefusedPhone;
 use lyncpin_node::actor::record;
 use lyncpin_node::store::{Loaded, Records};
 use lyncpin_node::trace::{masked, masked_head};
-use lyncpin_proto::id::SessionId;
-use lyncpin_proto::machine::call::Call;
-use lyncpin_proto::machine::device::is_address;
-use lyncpin_proto::machine::phone_book::{PhoneBook, sort_key};
-use lyncpin_proto::machine::session::Session;
-use lyncpin_proto::machine::sort_order::SortOrder;
-use lyncpin_users::files::is_generated;
+use lyncpin_people::files::is_generated;
+use lyncpin_protocol::id::SessionId;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 
@@ -43,7 +43,7 @@ impl NodeBackend {
         }
     }
 
-    pub(super) fn listed_sessions(
+    pub(crate) fn listed_sessions(
         &self,
         like: &str,
         order: Option<SortOrder<SessionColumn>>,

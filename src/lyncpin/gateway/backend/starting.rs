@@ -5,13 +5,13 @@ use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 use futures_util::future::{BoxFuture, join_all};
-use lyncpin_admin::auth::token::ReadTokens;
-use lyncpin_admin::{
+use lyncpin_config::{Cluster, Config};
+use lyncpin_http::auth::token::ReadTokens;
+use lyncpin_http::{
     AlertSource, ApiError, Backend, ClusterView, Done, Failure, Figures, LinkView, MissingVoters, NodeCommand,
     NodeView, NotReady, RefusalView, ServiceView, SessionView,
 };
 use lyncpin_node::store::cluster_node::ClusterNode;
-use lyncpin_proto::config::{Cluster, Config};
 use tokio::net::TcpStream;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};

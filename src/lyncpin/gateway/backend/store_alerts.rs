@@ -5,10 +5,10 @@ use std::path::Path;
 use std::time::Duration;
 
 use lyncpin_cluster::raft::Timers;
+use lyncpin_core::alert::{Alert, AlertKind, Labels};
 use lyncpin_node::disk_space::require_space;
 use lyncpin_node::store::cluster_node::health::StoreFault;
-use lyncpin_proto::alert::{Alert, AlertKind, Labels};
-use lyncpin_proto::text::listed;
+use lyncpin_protocol::text::listed;
 
 /// One alert for each machine's own problem, and one for each kind of lost packets.
 pub(super) fn store_alerts(faults: &[StoreFault], witness: Option<&str>) -> Vec<Alert> {

@@ -2,19 +2,19 @@
 
 use std::time::Duration;
 
-use lyncpin_admin::{ApiError, Backend, Refusal};
+use lyncpin_core::people::user_index::{UserIndex, address_of_record};
+use lyncpin_http::{ApiError, Backend, Refusal};
 use lyncpin_node::actor::record;
 use lyncpin_node::store::Loaded;
 use lyncpin_node::trace::{Filter, LineKind, Tracing};
-use lyncpin_proto::id::SessionId;
-use lyncpin_proto::machine::directory::{UserIndex, address_of_record};
+use lyncpin_protocol::id::SessionId;
 
 use super::NodeBackend;
 use super::session_views::{SessionSummary, session_summaries};
 use crate::gateway::routes::trace::TraceRequest;
 
 /// Traces the messages of one user until the result is dropped. Reads every record, so call it as a scan.
-pub(super) fn follow(backend: &dyn Backend, mut request: TraceRequest) -> Result<Tracing, ApiError> {
+pub(crate) fn follow(backend: &dyn Backend, mut request: TraceRequest) -> Result<Tracing, ApiError> {
     let Some(NodeBackend { node, name, features, .. }) = NodeBackend::of(backend) else {
         return Err(Refusal::TracesNoUser { who: request.who }.into());
     };
@@ -59,7 +59,7 @@ fn found(user_list: &UserIndex, who: &str) -> Option<Filter> {
         .filter_map(|system| Some((system, user_list.device_of_number(who, system)?)))
         .collect();
     let is_named = |sip: &str| address_of_record(sip).is_some_and(|(user, _)| user.eq_ignore_ascii_case(who));
-    let is_meant = |entry: &lyncpin_proto::machine::directory::AppearanceRef<'_>| {
+    let is_meant = |entry: &lyncpin_core::people::user_index::AppearanceRef<'_>| {
         is_named(entry.sip)
             || entry.line.eq_ignore_ascii_case(who)
             || devices
@@ -74,7 +74,7 @@ fn found(user_list: &UserIndex, who: &str) -> Option<Filter> {
 
 #[cfg(test)]
 mod tests {
-    use lyncpin_proto::machine::directory::Appearance;
+    use lyncpin_core::people::user_index::Appearance;
 
     use super::*;
 

@@ -1,11 +1,11 @@
 //! Alerts about voters that were reverted, emptied or replaced, or are too old to run beside this version.
 
-use lyncpin_admin::NotReady;
 use lyncpin_cluster::wire::OUTDATED_REMEDY;
+use lyncpin_core::alert::{Alert, AlertKind};
+use lyncpin_http::NotReady;
 use lyncpin_node::store::Peers;
 use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_node::store::cluster_node::health::PeerFault;
-use lyncpin_proto::alert::{Alert, AlertKind};
 
 const GUIDE: &str = "docs/operate/recovery.md#a-reverted-machine";
 const SWITCH_OFF: &str =

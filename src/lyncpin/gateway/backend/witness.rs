@@ -5,11 +5,13 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use futures_util::future::BoxFuture;
-use lyncpin_admin::auth::token::ReadTokens;
-use lyncpin_admin::backend::refusal::Refusal;
-use lyncpin_admin::feature::status::{LOCAL_WAIT, PublishedStatus, Report};
-use lyncpin_admin::feature::tls::Certificates;
-use lyncpin_admin::{
+use lyncpin_config::Config;
+use lyncpin_core::alert::{Alert, AlertKind};
+use lyncpin_http::auth::token::ReadTokens;
+use lyncpin_http::backend::refusal::Refusal;
+use lyncpin_http::feature::status::{LOCAL_WAIT, PublishedStatus, Report};
+use lyncpin_http::feature::tls::Certificates;
+use lyncpin_http::{
     AlertSource, ApiError, Backend, ClusterView, Done, Failure, Figures, LinkView, NodeCommand, NodeView, NotReady,
     RefusalView, SessionView,
 };
@@ -18,11 +20,9 @@ use lyncpin_node::memory_limit::MemoryLimit;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_node::store::Peers;
 use lyncpin_node::store::cluster_node::ClusterNode;
-use lyncpin_proto::alert::{Alert, AlertKind};
-use lyncpin_proto::config::Config;
-use lyncpin_site::pair_address::name_test::NameTest;
-use lyncpin_site::setup::renewal::Renewal;
-use lyncpin_site::turn::StopLock;
+use lyncpin_ops::restart_lock::StopLock;
+use lyncpin_ops::setup::renewal::Renewal;
+use lyncpin_ops::virtual_ip::name_test::NameTest;
 
 use super::cluster_status::{NodeStatusSource, cluster_view, node_view};
 use super::voter_alerts::voter_alerts;

@@ -5,7 +5,7 @@ mod files;
 
 use std::borrow::Cow;
 
-use lyncpin_admin::page::PageFile;
+use lyncpin_http::page::PageFile;
 
 /// The content type and the content of a file. `build.rs` writes the table.
 #[cfg(not(reads_pages_from_disk))]
@@ -25,7 +25,7 @@ pub(super) fn file(name: &str) -> Option<PageFile> {
 #[cfg(test)]
 mod tests {
     use axum::extract::{Path, State};
-    use lyncpin_admin::page::{PageFiles, part};
+    use lyncpin_http::page::{PageFiles, part};
 
     use super::*;
 

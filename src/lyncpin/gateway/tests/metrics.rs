@@ -1,9 +1,8 @@
 //! The text of the metrics, with those of all features.
 
-use lyncpin_admin::ServiceView;
-use lyncpin_admin::metrics::Scrape;
-use lyncpin_admin::{ClusterView, Figures, LinkView, NodeView};
-use lyncpin_proto::alert::Alert;
+use lyncpin_core::alert::Alert;
+use lyncpin_http::metrics::Scrape;
+use lyncpin_http::{ClusterView, Figures, LinkView, NodeView, ServiceView};
 
 use crate::gateway::api::API;
 

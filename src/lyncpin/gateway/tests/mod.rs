@@ -9,10 +9,10 @@ mod planted;
 use std::sync::Arc;
 use std::time::Duration;
 
+use lyncpin_config::{Lines, check};
 use lyncpin_lab::process::free_address;
 use lyncpin_node::actor::worker_threads::block_on;
-use lyncpin_proto::config::{Lines, check};
-use lyncpin_users::files::UsersFileWatch;
+use lyncpin_people::files::UsersFileWatch;
 use tempfile::TempDir;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;

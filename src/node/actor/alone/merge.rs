@@ -5,12 +5,12 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use lyncpin_cluster::mutant::{Mutant, mutant};
-use lyncpin_proto::id::SessionId;
-use lyncpin_proto::machine::alone::{
+use lyncpin_core::dialog::profile::is_phone_page;
+use lyncpin_core::failover::alone::{
     Contender, RecordKind, has_sign_ins, in_order_of_log, merge_sign_ins, move_new_sign_ins, superseded,
 };
-use lyncpin_proto::machine::profile::is_phone_page;
-use lyncpin_proto::machine::session::Session;
+use lyncpin_core::session::Session;
+use lyncpin_protocol::id::SessionId;
 use tokio::time::sleep;
 use tracing::{info, warn};
 

@@ -1,4 +1,4 @@
-//! Moves a node between the replicated records and its own copy, as [`machine::alone`](lyncpin_proto::machine::alone) decides.
+//! Moves a node between the replicated records and its own copy, as [`machine::alone`](lyncpin_core::failover::alone) decides.
 //!
 //! A [`Node`] and its actors serve in one mode. To change the mode, the caller stops them and starts new ones:
 //!
@@ -16,7 +16,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use lyncpin_cluster::mutant::{Mutant, mutant};
-use lyncpin_proto::machine::alone::{Mode, QuorumTimer, has_sign_ins};
+use lyncpin_core::failover::alone::{Mode, QuorumTimer, has_sign_ins};
 use tokio::time::{Instant, sleep, sleep_until};
 use tracing::{info, warn};
 

@@ -9,10 +9,10 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::future::join_all;
-use lyncpin_proto::id::{SessionId, Timestamp};
-use lyncpin_proto::machine::alone::{Evidence, may_recall};
-use lyncpin_proto::machine::effect::NextHop;
-use lyncpin_proto::machine::session::Session;
+use lyncpin_core::failover::alone::{Evidence, may_recall};
+use lyncpin_core::session::Session;
+use lyncpin_core::session::effect::NextHop;
+use lyncpin_protocol::id::{SessionId, Timestamp};
 use tokio::time::sleep;
 use tracing::{info, warn};
 
@@ -21,8 +21,7 @@ use crate::actor::flow::outbound::open_ahead;
 use crate::actor::node::Node;
 use crate::actor::node::routes::endpoint_key;
 use crate::actor::record;
-use crate::runtime;
-use crate::runtime::spawn_local;
+use crate::runtime::{self, spawn_local};
 use crate::store::{Record, part_of};
 
 /// Interval between two checks of the evidence. A balancer has followed a health check by then.

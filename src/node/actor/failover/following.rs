@@ -6,9 +6,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use lyncpin_proto::id::SessionId;
-use lyncpin_proto::machine::server_choice::{LinkHealth, Requester};
-use lyncpin_proto::machine::session::Session;
+use lyncpin_core::failover::server_choice::{LinkHealth, Requester};
+use lyncpin_core::session::Session;
+use lyncpin_protocol::id::SessionId;
 use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
 use tokio::time::timeout;

@@ -1,11 +1,11 @@
 //! Moves the sessions of a phone system that this node has lost to a node that reaches it.
-//! [`machine::handover`](lyncpin_proto::machine::handover) decides, and a [`Switchover`] moves them.
+//! [`machine::handover`](lyncpin_core::failover::handover) decides, and a [`Switchover`] moves them.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use lyncpin_proto::machine::handover::{Handover, System};
+use lyncpin_core::failover::handover::{Handover, System};
 use tokio::sync::Notify;
 use tokio::time::sleep;
 use tracing::warn;

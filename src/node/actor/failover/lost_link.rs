@@ -2,7 +2,7 @@
 //!
 //! Each session uses the link to one server. If that link fails, the session gets no events, although another server could
 //! report its phone. So each link has a task that moves the link's sessions away.
-//! [`machine::handover`](lyncpin_proto::machine::handover) decides when.
+//! [`machine::handover`](lyncpin_core::failover::handover) decides when.
 //!
 //! A new monitor takes a request for each phone, and calls stay hidden until it is answered. So an existing monitor is preferred:
 //!
@@ -17,8 +17,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_proto::id::SessionId;
-use lyncpin_proto::machine::handover::Reachability;
+use lyncpin_core::failover::handover::Reachability;
+use lyncpin_protocol::id::SessionId;
 use tokio::time::{sleep, timeout};
 use tracing::warn;
 

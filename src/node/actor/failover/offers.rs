@@ -10,8 +10,8 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use futures_util::{Stream, StreamExt};
-use lyncpin_proto::id::SessionId;
-use lyncpin_proto::machine::input::FlowId;
+use lyncpin_core::session::input::FlowId;
+use lyncpin_protocol::id::SessionId;
 use parking_lot::Mutex;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;

@@ -6,7 +6,7 @@
 
 use std::sync::Arc;
 
-use lyncpin_proto::id::SessionId;
+use lyncpin_protocol::id::SessionId;
 use tokio::time::{Instant, sleep, timeout_at};
 
 use super::lost_link::{AT_ONCE, SHORT_PAUSE};

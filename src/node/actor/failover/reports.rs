@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use lyncpin_proto::machine::handover::Report;
+use lyncpin_core::failover::handover::Report;
 
 use super::switchover::has_room;
 use crate::actor::node::Node;

@@ -13,8 +13,8 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_proto::id::SessionId;
-use lyncpin_proto::machine::server_choice::{Presence, Requester, Topology};
+use lyncpin_core::failover::server_choice::{Presence, Requester, Topology};
+use lyncpin_protocol::id::SessionId;
 use tokio::sync::mpsc;
 use tracing::warn;
 

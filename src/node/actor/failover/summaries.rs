@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
-use lyncpin_proto::csta::{Failure, LocalState};
-use lyncpin_proto::id::SessionId;
-use lyncpin_proto::machine::call::Calls;
-use lyncpin_proto::machine::directory::Appearance;
-use lyncpin_proto::machine::outbox::{InFlight, Lane, Outbox, Outgoing};
-use lyncpin_proto::machine::session::Session;
+use lyncpin_core::dialog::outbox::{InFlight, Lane, Outbox, Outgoing};
+use lyncpin_core::people::user_index::Appearance;
+use lyncpin_core::session::Session;
+use lyncpin_core::session::call::Calls;
+use lyncpin_protocol::csta::{Failure, LocalState};
+use lyncpin_protocol::id::SessionId;
 use parking_lot::Mutex;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
@@ -129,7 +129,7 @@ impl Summaries {
 
 #[cfg(test)]
 pub(super) mod tests {
-    use lyncpin_proto::machine::call::Call;
+    use lyncpin_core::session::call::Call;
     use serde::Serialize;
     use serde_json::{Value, json};
 

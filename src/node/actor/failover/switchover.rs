@@ -22,8 +22,8 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use futures_util::stream;
-use lyncpin_proto::id::SessionId;
-use lyncpin_proto::machine::input::FlowId;
+use lyncpin_core::session::input::FlowId;
+use lyncpin_protocol::id::SessionId;
 use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep};

@@ -9,9 +9,9 @@ use std::time::Duration;
 use futures_util::StreamExt;
 use futures_util::future::{join, join_all};
 use futures_util::stream::FuturesUnordered;
-use lyncpin_proto::id::{CALL_PREFIX, SessionId};
-use lyncpin_proto::machine::input::Retire;
-use lyncpin_proto::machine::server_choice::Requester;
+use lyncpin_core::failover::server_choice::Requester;
+use lyncpin_core::session::input::Retire;
+use lyncpin_protocol::id::{CALL_PREFIX, SessionId};
 use tokio::time::Instant;
 use tracing::{info, warn};
 
@@ -23,8 +23,8 @@ use crate::actor::node::Node;
 use crate::actor::node::call_service::{CallReader, CallStage};
 use crate::actor::node::takeovers::{Lost, Takeover};
 use crate::actor::{record, router};
-use crate::countdown::StallTimer;
 use crate::runtime::{self, polls};
+use crate::stall_timer::StallTimer;
 use crate::store::{Incarnation, Notice, Peers, Records, Watch, Watched};
 
 /// Sessions that start together. The next ones follow when these are served. So a session that starts at once,
@@ -453,8 +453,8 @@ pub mod planted {
 
 #[cfg(test)]
 mod tests {
-    use lyncpin_proto::csta::LocalState;
-    use lyncpin_proto::machine::call::Call;
+    use lyncpin_core::session::call::Call;
+    use lyncpin_protocol::csta::LocalState;
     use serde_json::json;
 
     use super::*;

@@ -9,7 +9,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use lyncpin_cluster::mutant::{Mutant, mutant};
-use lyncpin_proto::sip::Message;
+use lyncpin_protocol::sip::Message;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tracing::{debug, warn};
 

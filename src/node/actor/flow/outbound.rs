@@ -10,8 +10,8 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_proto::machine::effect::NextHop;
-use lyncpin_proto::machine::input::FlowId;
+use lyncpin_core::session::effect::NextHop;
+use lyncpin_core::session::input::FlowId;
 use tracing::{debug, warn};
 
 use crate::actor::node::Node;

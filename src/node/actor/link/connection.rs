@@ -5,9 +5,9 @@ use std::sync::{Arc, OnceLock};
 
 use actix::{Message, WeakAddr};
 use futures_util::future::BoxFuture;
+use lyncpin_config::{Cti, Secret, SecretError};
+use lyncpin_core::link::DownReason;
 use lyncpin_cti::{self as cti, BoxedStream, Connecting, CtiAddress};
-use lyncpin_proto::config::{Cti, Secret, SecretError};
-use lyncpin_proto::machine::link::DownReason;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, ReadHalf, WriteHalf};
 use tokio::net::TcpStream;
 use tokio::sync::mpsc;

@@ -1,10 +1,10 @@
 //! Faults of a link that is up. The node's status shows them.
 
+use lyncpin_core::alert::{Alert, AlertKind};
+use lyncpin_core::session::SILENCE_RETRY_MS;
 use lyncpin_cti::LinkFailed;
-use lyncpin_proto::alert::{Alert, AlertKind};
-use lyncpin_proto::csta::{Failure, Outcome};
-use lyncpin_proto::id::{SessionId, Timestamp};
-use lyncpin_proto::machine::session::SILENCE_RETRY_MS;
+use lyncpin_protocol::csta::{Failure, Outcome};
+use lyncpin_protocol::id::{SessionId, Timestamp};
 
 use super::LinkActor;
 use super::phones::{REFUSED_MS, RETENTION_MS};

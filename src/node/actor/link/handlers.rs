@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use actix::prelude::*;
+use lyncpin_core::alert::AlertKind;
+use lyncpin_core::link::{DownReason, Input, InvokeId, LinkState};
 use lyncpin_cti::centre::CentreRequest;
 use lyncpin_cti::{LinkFailed, Output, RequestId};
-use lyncpin_proto::alert::AlertKind;
-use lyncpin_proto::csta::{Failure, MonitorObject, Outcome, Service};
-use lyncpin_proto::id::SessionId;
-use lyncpin_proto::machine::link::{DownReason, Input, InvokeId, LinkState};
+use lyncpin_protocol::csta::{Failure, MonitorObject, Outcome, Service};
+use lyncpin_protocol::id::SessionId;
 
 use super::LinkActor;
 use super::connection::{Arrived, Ended, Opened};

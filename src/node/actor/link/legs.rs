@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use lyncpin_proto::config::Cti;
-use lyncpin_proto::csta::{Event, Outcome, Service};
-use lyncpin_proto::id::{SessionId, Timestamp};
-use lyncpin_proto::machine::directory::Appearance;
-use lyncpin_proto::machine::link::InvokeId;
-use lyncpin_proto::machine::monitored_call::{LegReport, Observer, PhoneTracker};
-use lyncpin_proto::machine::profile::is_phone_page;
-use lyncpin_proto::machine::session::Session;
+use lyncpin_config::Cti;
+use lyncpin_core::call_records::monitored_call::{LegReport, Observer, PhoneTracker};
+use lyncpin_core::dialog::profile::is_phone_page;
+use lyncpin_core::link::InvokeId;
+use lyncpin_core::people::user_index::Appearance;
+use lyncpin_core::session::Session;
+use lyncpin_protocol::csta::{Event, Outcome, Service};
+use lyncpin_protocol::id::{SessionId, Timestamp};
 use serde::Deserialize;
 use tracing::warn;
 

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeSet, HashMap};
 
-use lyncpin_proto::id::{SessionId, Timestamp};
+use lyncpin_protocol::id::{SessionId, Timestamp};
 
 const CHECK_AFTER_MS: u64 = 55_000;
 const ROUND_MS: u64 = 1_000;

@@ -1,6 +1,6 @@
 //! The actor of one CTI link: runs its connection and serves its sessions. It decides nothing by itself.
 //!
-//! [`machine::link`](lyncpin_proto::machine::link) decides what the link does, `phones` which
+//! [`machine::link`](lyncpin_core::link) decides what the link does, `phones` which
 //! request comes next, `pace` when it is sent, and a [`Driver`] encodes and decodes the bytes.
 //! Start the actor on an arbiter or in a local set.
 //! Sessions bind to it with [`Bind`](crate::actor::messages::Bind). After a restart it has no sessions: its
@@ -16,6 +16,7 @@ mod pace;
 mod password;
 pub mod phone_probe;
 mod phones;
+pub mod query;
 mod registration;
 mod services;
 mod sessions;
@@ -32,16 +33,16 @@ use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
 use actix::prelude::*;
 use lyncpin_cluster::runtime::check_in_simulation;
+use lyncpin_config::{Cti, Secret};
+use lyncpin_core::alert::Alert;
+use lyncpin_core::link::{DownReason, Effect, Input, InvokeId, Link, LinkRequest, LinkState, LinkTiming};
+use lyncpin_core::numbers::dial_plan::Origin;
+use lyncpin_core::numbers::party::Party;
 use lyncpin_cti::centre::CentreReport;
 use lyncpin_cti::recording::Kind;
 use lyncpin_cti::{Connector, Driver, LinkFailed};
-use lyncpin_proto::alert::Alert;
-use lyncpin_proto::config::{Cti, Secret};
-use lyncpin_proto::csta::Event;
-use lyncpin_proto::id::{SessionId, Timestamp};
-use lyncpin_proto::machine::dial_plan::Origin;
-use lyncpin_proto::machine::link::{DownReason, Effect, Input, InvokeId, Link, LinkRequest, LinkState, LinkTiming};
-use lyncpin_proto::machine::party::Party;
+use lyncpin_protocol::csta::Event;
+use lyncpin_protocol::id::{SessionId, Timestamp};
 use tokio::sync::watch;
 
 use self::connection::Connection;

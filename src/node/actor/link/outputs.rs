@@ -3,13 +3,13 @@
 use std::sync::Arc;
 
 use actix::prelude::*;
+use lyncpin_core::call_records::whole_call::CallNews;
+use lyncpin_core::link::{DownReason, Input, InvokeId, LinkState, Received};
+use lyncpin_core::people::phone_book::NamedPhone;
 use lyncpin_cti::recording::{Kind, request_for_library_events};
 use lyncpin_cti::{LinkBroken, LinkFailed, Output};
-use lyncpin_proto::csta::{ED3, Event, Outcome, Payload, Service, encode};
-use lyncpin_proto::id::SessionId;
-use lyncpin_proto::machine::link::{DownReason, Input, InvokeId, LinkState, Received};
-use lyncpin_proto::machine::phone_book::NamedPhone;
-use lyncpin_proto::machine::whole_call::CallNews;
+use lyncpin_protocol::csta::{ED3, Event, Outcome, Payload, Service, encode};
+use lyncpin_protocol::id::SessionId;
 
 use super::phones::Phones;
 use super::{Connection, LinkActor};

@@ -7,9 +7,9 @@
 
 use std::collections::BTreeMap;
 
-use lyncpin_proto::config::Cti;
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::link::InvokeId;
+use lyncpin_config::Cti;
+use lyncpin_core::link::InvokeId;
+use lyncpin_protocol::id::Timestamp;
 
 use super::phones::Priority;
 

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use actix::prelude::*;
+use lyncpin_config::Secret;
+use lyncpin_core::link::Input;
 use lyncpin_cti as cti;
-use lyncpin_proto::config::Secret;
-use lyncpin_proto::machine::link::Input;
 
 use super::LinkActor;
 use crate::clock::utc;

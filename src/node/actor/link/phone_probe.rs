@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use actix::{Actor, ActorContext, AsyncContext, Context, Handler};
 use lyncpin_cti::RequestId;
-use lyncpin_proto::csta::{EventBody, MonitorObject, Outcome, Service};
-use lyncpin_proto::id::SessionId;
+use lyncpin_protocol::csta::{EventBody, MonitorObject, Outcome, Service};
+use lyncpin_protocol::id::SessionId;
 use tokio::sync::oneshot;
 
 use crate::actor::messages::{Bind, FromLink, Invoke, Recovered, Unbind};

@@ -5,12 +5,12 @@ use std::time::Duration;
 
 use actix::prelude::*;
 use actix::{Actor, Addr};
+use lyncpin_config::{Cti, PhoneSystem};
+use lyncpin_core::failover::handover::is_silent;
+use lyncpin_core::link::{DownReason, Effect, Input, Link, LinkState};
+use lyncpin_core::numbers::party::Party;
 use lyncpin_cti::centre::CentreRequest;
-use lyncpin_proto::config::{Cti, PhoneSystem};
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::handover::is_silent;
-use lyncpin_proto::machine::link::{DownReason, Effect, Input, Link, LinkState};
-use lyncpin_proto::machine::party::Party;
+use lyncpin_protocol::id::Timestamp;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
@@ -201,7 +201,7 @@ async fn reason(entry: &LinkEntry) -> Option<String> {
     status.last_error
 }
 
-// A link's part in the [handover](lyncpin_proto::machine::handover): it publishes whether it answers, and handles
+// A link's part in the [handover](lyncpin_core::failover::handover): it publishes whether it answers, and handles
 // [`LinkCheck`]s.
 
 impl LinkActor {

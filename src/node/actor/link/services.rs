@@ -3,12 +3,11 @@
 use std::sync::Arc;
 
 use actix::prelude::*;
-use actix::{Actor, AsyncContext, Context, Handler};
+use lyncpin_config::PhoneSystem;
+use lyncpin_core::link::{Input, InvokeId, LinkState, ServiceKind};
 use lyncpin_cti::{LinkFailed, RequestId, dmcc};
-use lyncpin_proto::config::PhoneSystem;
-use lyncpin_proto::csta::{Outcome, Service};
-use lyncpin_proto::id::{SessionId, Timestamp};
-use lyncpin_proto::machine::link::{Input, InvokeId, LinkState, ServiceKind};
+use lyncpin_protocol::csta::{Outcome, Service};
+use lyncpin_protocol::id::{SessionId, Timestamp};
 
 use super::pace::Sent;
 use super::phones::{Priority, Receipt, Request};

@@ -7,8 +7,8 @@ use std::sync::Arc;
 
 use actix::Recipient;
 use actix::prelude::SendError;
-use lyncpin_proto::id::{SessionId, Timestamp};
-use lyncpin_proto::machine::server_choice::Presence;
+use lyncpin_core::failover::server_choice::Presence;
+use lyncpin_protocol::id::{SessionId, Timestamp};
 
 use super::phones::Notice;
 use super::{LinkActor, outputs, services};

@@ -13,10 +13,10 @@ use std::time::Duration;
 
 use actix::prelude::*;
 use futures_util::FutureExt;
+use lyncpin_core::link::{InvokeId, LinkState};
 use lyncpin_cti::SettingChange;
-use lyncpin_proto::csta::{Outcome, Service};
-use lyncpin_proto::id::{SessionId, Timestamp};
-use lyncpin_proto::machine::link::{InvokeId, LinkState};
+use lyncpin_protocol::csta::{Outcome, Service};
+use lyncpin_protocol::id::{SessionId, Timestamp};
 use tokio::sync::{oneshot, watch};
 use tokio::time::{sleep, timeout};
 

@@ -4,8 +4,8 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use actix::prelude::*;
-use lyncpin_proto::id::{SessionId, Timestamp};
-use lyncpin_proto::machine::link::{Input, Jitter};
+use lyncpin_core::link::{Input, Jitter};
+use lyncpin_protocol::id::{SessionId, Timestamp};
 
 use super::sessions::Delivery;
 use super::{FLUSH_MS, LinkActor};

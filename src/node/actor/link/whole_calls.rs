@@ -5,22 +5,22 @@
 
 use std::collections::BTreeSet;
 
-use lyncpin_proto::machine::call_back::CallBack;
-use lyncpin_proto::machine::call_journal::{CallResult, OpenCall, PartyChange, PhoneCall, Source, Whole};
-use lyncpin_proto::machine::device::is_same_device;
-use lyncpin_proto::machine::dial_plan::Origin;
-use lyncpin_proto::machine::directory::Appearance;
-use lyncpin_proto::machine::number::Numbers;
-use lyncpin_proto::machine::personal_phone::own_phones;
-use lyncpin_proto::machine::transaction::fingerprint;
-use lyncpin_proto::machine::whole_call::{CallChange, CallNews, End, NamedParty, Part, WholeCall};
+use lyncpin_core::call_records::call_back::CallBack;
+use lyncpin_core::call_records::call_journal::{CallResult, OpenCall, PartyChange, PhoneCall, Source, Whole};
+use lyncpin_core::call_records::whole_call::{CallChange, CallNews, End, NamedParty, Part, WholeCall};
+use lyncpin_core::numbers::device::is_same_device;
+use lyncpin_core::numbers::dial_plan::Origin;
+use lyncpin_core::numbers::number::Numbers;
+use lyncpin_core::people::user_index::Appearance;
+use lyncpin_core::people::user_profile::own_phones;
+use lyncpin_protocol::sip::transaction::fingerprint;
 use tracing::warn;
 
 use super::legs::client_session;
 use super::phones::Phones;
 use crate::actor::node::links::LinkEntry;
 use crate::actor::node::{Node, desks};
-use crate::actor::personal_phone::{choice, credited_users};
+use crate::actor::user_profile::{choice, credited_users};
 use crate::calls::LostCall;
 
 /// The feature level from which on ids include their server. A node of a lower level would record the same call again.

@@ -5,10 +5,10 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
-use lyncpin_proto::id::SessionId;
-use lyncpin_proto::machine::input::FlowId;
-use lyncpin_proto::machine::routing::{NotRouted, Sequence};
-use lyncpin_proto::sip::Message;
+use lyncpin_core::routing::{NotRouted, Sequence};
+use lyncpin_core::session::input::FlowId;
+use lyncpin_protocol::id::SessionId;
+use lyncpin_protocol::sip::Message;
 
 use crate::actor::peer_request::{PeerReply, TrunkRequest};
 use crate::store::{Record, Records, Unreadable};

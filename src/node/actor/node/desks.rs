@@ -4,10 +4,10 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use lyncpin_proto::machine::device::is_same_device;
-use lyncpin_proto::machine::directory::Appearance;
-use lyncpin_proto::machine::server_choice::{Presence, Topology};
-use lyncpin_proto::machine::whole_call::{CallChange, FrontDesk};
+use lyncpin_core::call_records::whole_call::{CallChange, FrontDesk};
+use lyncpin_core::failover::server_choice::{Presence, Topology};
+use lyncpin_core::numbers::device::is_same_device;
+use lyncpin_core::people::user_index::Appearance;
 use parking_lot::Mutex;
 
 use super::links::LinkEntry;

@@ -6,10 +6,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
 use bytes::Bytes;
-use lyncpin_proto::machine::effect::NextHop;
-use lyncpin_proto::machine::input::FlowId;
-use lyncpin_proto::machine::transaction::client_branch;
-use lyncpin_proto::sip::Message;
+use lyncpin_core::dialog::transaction::client_branch;
+use lyncpin_core::session::effect::NextHop;
+use lyncpin_core::session::input::FlowId;
+use lyncpin_protocol::sip::Message;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::oneshot;
 

@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use actix::{Message, Recipient};
 use bytes::Bytes;
-use lyncpin_proto::id::SessionId;
-use lyncpin_proto::machine::effect::NextHop;
-use lyncpin_proto::machine::input::FlowId;
+use lyncpin_core::session::effect::NextHop;
+use lyncpin_core::session::input::FlowId;
+use lyncpin_protocol::id::SessionId;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::time::Instant;
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use actix::{Message, MessageResponse};
 use lyncpin_cti::LinkFailed;
-use lyncpin_proto::csta::{Failure, Outcome};
+use lyncpin_protocol::csta::{Failure, Outcome};
 use parking_lot::Mutex;
 use serde::Serialize;
 

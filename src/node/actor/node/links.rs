@@ -6,13 +6,13 @@ use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 
 use actix::Recipient;
 use arc_swap::{ArcSwap, ArcSwapOption};
-use lyncpin_proto::config::LINKS_MAX;
-use lyncpin_proto::csta::Features;
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::handover::{Handover, Reachability, Track};
-use lyncpin_proto::machine::link::Contact;
-use lyncpin_proto::machine::server_choice::LinkHealth;
-use lyncpin_proto::machine::whole_call::FrontDesk;
+use lyncpin_config::LINKS_MAX;
+use lyncpin_core::call_records::whole_call::FrontDesk;
+use lyncpin_core::failover::handover::{Handover, Reachability, Track};
+use lyncpin_core::failover::server_choice::LinkHealth;
+use lyncpin_core::link::Contact;
+use lyncpin_protocol::csta::Features;
+use lyncpin_protocol::id::Timestamp;
 use parking_lot::Mutex;
 use tokio::sync::{Notify, watch};
 
@@ -465,7 +465,7 @@ impl Links {
 
 #[cfg(test)]
 mod tests {
-    use lyncpin_proto::machine::server_choice::Requester;
+    use lyncpin_core::failover::server_choice::Requester;
 
     use super::*;
 

@@ -20,11 +20,10 @@ use std::sync::{Arc, OnceLock, Weak};
 
 use arc_swap::ArcSwap;
 use futures_util::future::BoxFuture;
+use lyncpin_core::session::config::SessionConfig;
+use lyncpin_core::session::effect::NextHop;
 use lyncpin_cti::centre::CentreBoard;
-use lyncpin_proto::config;
-use lyncpin_proto::id::SessionId;
-use lyncpin_proto::machine::effect::NextHop;
-use lyncpin_proto::machine::rules::SessionConfig;
+use lyncpin_protocol::id::SessionId;
 
 use self::call_service::{CallService, Family};
 use self::flows::{FarFlows, FlowOptions, Flows};
@@ -110,8 +109,8 @@ impl Node {
         links: Links,
         connect: Connect,
     ) -> Self {
-        let history = config::History { days_max: 0, ..config::History::default() };
-        let config = config::Config { history, ..config::Config::default() };
+        let history = lyncpin_config::History { days_max: 0, ..lyncpin_config::History::default() };
+        let config = lyncpin_config::Config { history, ..lyncpin_config::Config::default() };
         Self {
             session_config: ArcSwap::new(session_config),
             clock,

@@ -7,10 +7,10 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 
-use lyncpin_proto::config::LINKS_MAX;
-use lyncpin_proto::id::SessionId;
-use lyncpin_proto::machine::directory::Appearance;
-use lyncpin_proto::machine::server_choice::{self, LinkHealth, Presence, Requester, Server, Topology};
+use lyncpin_config::LINKS_MAX;
+use lyncpin_core::failover::server_choice::{self, LinkHealth, Presence, Requester, Server, Topology};
+use lyncpin_core::people::user_index::Appearance;
+use lyncpin_protocol::id::SessionId;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 

@@ -8,14 +8,14 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use lyncpin_proto::config::CallerNumbers;
-use lyncpin_proto::csta::{EventBody, LocalState};
-use lyncpin_proto::machine::dial_plan::{CALLER_FORMS, CallerFit, DialPlan, Origin};
-use lyncpin_proto::machine::party::Party;
-use lyncpin_proto::machine::rules::SessionConfig;
-use lyncpin_proto::machine::tel::Tel;
-use lyncpin_proto::machine::transaction::fingerprint;
-use lyncpin_proto::machine::whole_call::Part;
+use lyncpin_config::CallerNumbers;
+use lyncpin_core::call_records::whole_call::Part;
+use lyncpin_core::numbers::dial_plan::{CALLER_FORMS, CallerFit, DialPlan, Origin};
+use lyncpin_core::numbers::party::Party;
+use lyncpin_core::numbers::tel::Tel;
+use lyncpin_core::session::config::SessionConfig;
+use lyncpin_protocol::csta::{EventBody, LocalState};
+use lyncpin_protocol::sip::transaction::fingerprint;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tokio::sync::Notify;

@@ -6,12 +6,12 @@ use std::panic::AssertUnwindSafe;
 use std::sync::{Arc, OnceLock, Weak};
 
 use futures_util::future::BoxFuture;
-use lyncpin_proto::csta::{Failure, Payload, Service, decode};
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::attempts::{AllFailed, Attempts, Repeats};
-use lyncpin_proto::machine::directory::Appearance;
-use lyncpin_proto::machine::session::Session;
-use lyncpin_proto::sip::Message;
+use lyncpin_core::attempts::{AllFailed, Attempts, Repeats};
+use lyncpin_core::people::user_index::Appearance;
+use lyncpin_core::session::Session;
+use lyncpin_protocol::csta::{Failure, Payload, Service, decode};
+use lyncpin_protocol::id::Timestamp;
+use lyncpin_protocol::sip::Message;
 use parking_lot::Mutex;
 
 const RETAINED_MAX: usize = 256;

@@ -5,12 +5,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
-use lyncpin_proto::id::{SessionId, Timestamp};
-use lyncpin_proto::machine::directory::Appearance;
-use lyncpin_proto::machine::input::FlowId;
-use lyncpin_proto::machine::routing::{self, Sequence, SignIns};
-use lyncpin_proto::machine::session::Session;
-use lyncpin_proto::sip::Message;
+use lyncpin_core::people::user_index::Appearance;
+use lyncpin_core::routing::{self, Sequence, SignIns};
+use lyncpin_core::session::Session;
+use lyncpin_core::session::input::FlowId;
+use lyncpin_protocol::id::{SessionId, Timestamp};
+use lyncpin_protocol::sip::Message;
 use parking_lot::{RwLock, RwLockReadGuard, RwLockWriteGuard};
 use tokio::sync::Notify;
 use tokio::time::Instant;

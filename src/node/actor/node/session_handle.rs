@@ -5,9 +5,9 @@ use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
 use actix::Recipient;
 use actix::prelude::SendError;
-use lyncpin_proto::machine::input::FlowId;
-use lyncpin_proto::machine::routing::Sequence;
-use lyncpin_proto::sip::Message;
+use lyncpin_core::routing::Sequence;
+use lyncpin_core::session::input::FlowId;
+use lyncpin_protocol::sip::Message;
 
 use crate::actor::messages::{SessionNotice, StopForSwitchover, StopOutcome};
 use crate::actor::node::Node;

@@ -3,8 +3,8 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use lyncpin_proto::id::{SessionId, Timestamp};
-use lyncpin_proto::machine::outage::Outages;
+use lyncpin_core::failover::outage::Outages;
+use lyncpin_protocol::id::{SessionId, Timestamp};
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Notify;
 use tokio::time::Instant;

@@ -2,15 +2,15 @@
 
 use std::sync::Arc;
 
-use lyncpin_proto::id::{CALL_PREFIX, SessionId};
-use lyncpin_proto::machine::effect::Effect;
-use lyncpin_proto::machine::session::Session;
+use lyncpin_core::session::Session;
+use lyncpin_core::session::effect::Effect;
+use lyncpin_protocol::id::{CALL_PREFIX, SessionId};
 use tracing::warn;
 
 use crate::actor::node::Node;
 use crate::actor::tasks;
 use crate::store::kinds::RecordType;
-pub use crate::store::settle::Expected;
+pub use crate::store::resolve::Expected;
 use crate::store::{Claims, Commit, RecordBody, Records};
 
 /// Prefix of the keys of session records.
@@ -81,7 +81,7 @@ pub async fn is_committed(node: Arc<Node>, id: SessionId, expected: Expected) ->
 
 #[cfg(test)]
 mod tests {
-    use lyncpin_proto::machine::transaction::fingerprint;
+    use lyncpin_protocol::sip::transaction::fingerprint;
 
     use super::*;
 

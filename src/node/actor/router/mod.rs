@@ -1,4 +1,4 @@
-//! Routes each SIP message to its session, answers it, or signs the user in. [`routing`](lyncpin_proto::machine::routing)
+//! Routes each SIP message to its session, answers it, or signs the user in. [`routing`](lyncpin_core::routing)
 //! decides. This module executes the effects and reports their results, also for the calls of the trunk.
 
 pub mod relay;
@@ -10,15 +10,15 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use lyncpin_proto::id::{SessionId, Timestamp};
-use lyncpin_proto::machine::alone::is_ordinary_health_check;
-use lyncpin_proto::machine::input::FlowId;
-use lyncpin_proto::machine::out_of_dialog::{Outside, outside};
-use lyncpin_proto::machine::outage;
-use lyncpin_proto::machine::refusal::TryLater;
-use lyncpin_proto::machine::routing::{Effect, Input, NotRouted, Owner, Sequence, View};
-use lyncpin_proto::machine::transaction::OpenRequest;
-use lyncpin_proto::sip::{Message, reason_of};
+use lyncpin_core::dialog::out_of_dialog::{Outside, outside};
+use lyncpin_core::dialog::refusal::TryLater;
+use lyncpin_core::dialog::transaction::OpenRequest;
+use lyncpin_core::failover::alone::is_ordinary_health_check;
+use lyncpin_core::failover::outage;
+use lyncpin_core::routing::{Effect, Input, NotRouted, Owner, Sequence, View};
+use lyncpin_core::session::input::FlowId;
+use lyncpin_protocol::id::{SessionId, Timestamp};
+use lyncpin_protocol::sip::{Message, reason_of};
 use tokio::runtime::Handle;
 
 use crate::actor::messages::SessionNotice;

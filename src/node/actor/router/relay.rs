@@ -6,17 +6,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use lyncpin_proto::id::{SessionId, Timestamp};
-use lyncpin_proto::machine::deadline;
-use lyncpin_proto::machine::effect::NextHop;
-use lyncpin_proto::machine::input::FlowId;
-use lyncpin_proto::sip::Message;
+use lyncpin_core::session::deadline;
+use lyncpin_core::session::effect::NextHop;
+use lyncpin_core::session::input::FlowId;
+use lyncpin_protocol::id::{SessionId, Timestamp};
+use lyncpin_protocol::sip::Message;
 
 use crate::actor::node::Node;
 use crate::actor::node::flows::FlowHandle;
 use crate::actor::peer_request::{PeerReply, PeerRequest, TrunkRequest};
-use crate::actor::router;
-use crate::actor::tasks;
+use crate::actor::{router, tasks};
 
 /// How long the answer to a relayed sign-in is awaited. A node that cannot commit is fenced sooner.
 const SIGN_IN_TIMEOUT: Duration = Duration::from_secs(5);

@@ -5,11 +5,11 @@ use std::collections::VecDeque;
 
 use actix::{AsyncContext, Context};
 use bytes::Bytes;
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::effect::NextHop;
-use lyncpin_proto::machine::input::{FlowId, Input};
-use lyncpin_proto::machine::rules::TIMER_F_MS;
-use lyncpin_proto::sip::Message;
+use lyncpin_core::session::config::TIMER_F_MS;
+use lyncpin_core::session::effect::NextHop;
+use lyncpin_core::session::input::{FlowId, Input};
+use lyncpin_protocol::id::Timestamp;
+use lyncpin_protocol::sip::Message;
 
 use super::SessionActor;
 use crate::actor::flow::outbound;

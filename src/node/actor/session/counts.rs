@@ -2,12 +2,12 @@
 
 use std::sync::atomic::Ordering;
 
+use lyncpin_core::attempts::Repeats;
+use lyncpin_core::session::Session;
+use lyncpin_core::session::effect::Note;
+use lyncpin_core::session::input::Input;
 use lyncpin_cti::LinkFailed;
-use lyncpin_proto::csta::{Outcome, Service};
-use lyncpin_proto::machine::attempts::Repeats;
-use lyncpin_proto::machine::effect::Note;
-use lyncpin_proto::machine::input::Input;
-use lyncpin_proto::machine::session::Session;
+use lyncpin_protocol::csta::{Outcome, Service};
 use tracing::{debug, error, info, warn};
 
 use super::SessionActor;

@@ -1,9 +1,9 @@
 //! The messages a session actor handles.
 
 use actix::{ActorContext, Context, Handler, ResponseFuture};
-use lyncpin_proto::machine::directory::Appearance;
-use lyncpin_proto::machine::effect::NextHop;
-use lyncpin_proto::machine::input::{FlowId, Input};
+use lyncpin_core::people::user_index::Appearance;
+use lyncpin_core::session::effect::NextHop;
+use lyncpin_core::session::input::{FlowId, Input};
 use tokio::sync::oneshot;
 use tracing::info;
 
@@ -14,7 +14,7 @@ use crate::actor::node::hops::DeliveryStatus;
 use crate::actor::node::phone_links;
 use crate::actor::node::refusals::{Attempt, is_own_client};
 use crate::actor::node::session_handle::Inbound;
-use crate::actor::{personal_phone, router};
+use crate::actor::{router, user_profile};
 use crate::supervision::child::SupervisorCommand;
 use crate::trace::masked;
 
@@ -164,7 +164,7 @@ impl Handler<SupervisorCommand> for SessionActor {
 impl SessionActor {
     /// The record with this key has changed; `None`: any of them.
     pub(super) fn phone_chosen(&mut self, key: Option<&str>, ctx: &mut Context<Self>) {
-        let phone_key = personal_phone::key(&self.session.appearance.sip);
+        let phone_key = user_profile::key(&self.session.appearance.sip);
         if self.is_over || key.is_some_and(|key| key != phone_key) {
             return;
         }
@@ -176,7 +176,7 @@ impl SessionActor {
     /// The chosen phone and a link to it. `None`: the session controls it already, or may not.
     fn chosen_phone(&self) -> Option<(Appearance, String)> {
         let present = &self.session.appearance;
-        let choice = personal_phone::choice(&self.node.records, &present.sip)?;
+        let choice = user_profile::choice(&self.node.records, &present.sip)?;
         let appearance = self.node.session_config.load().user_index.entry_of(&present.sip, &choice)?;
         if appearance == *present {
             return None;

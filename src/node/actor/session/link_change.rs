@@ -6,14 +6,13 @@
 use std::sync::Arc;
 
 use actix::{AsyncContext, Context, WrapFuture};
-use lyncpin_proto::csta::{Event, EventBody, Failure, Outcome, Service};
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::deadline;
-use lyncpin_proto::machine::input::Input;
-use lyncpin_proto::machine::profile::is_phone_page;
-use lyncpin_proto::machine::server_choice::{self, Requester};
-use lyncpin_proto::machine::session::{Session, outdate_message_lamp};
-use lyncpin_proto::sip::Message;
+use lyncpin_core::dialog::profile::is_phone_page;
+use lyncpin_core::failover::server_choice::{self, Requester};
+use lyncpin_core::session::input::Input;
+use lyncpin_core::session::{Session, deadline, outdate_message_lamp};
+use lyncpin_protocol::csta::{Event, EventBody, Failure, Outcome, Service};
+use lyncpin_protocol::id::Timestamp;
+use lyncpin_protocol::sip::Message;
 use tracing::debug;
 
 use super::SessionActor;

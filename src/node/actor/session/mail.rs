@@ -5,9 +5,9 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use actix::{ActorContext, ActorFutureExt, AsyncContext, Context, fut};
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::input::Input;
-use lyncpin_proto::machine::session::Batch;
+use lyncpin_core::session::Batch;
+use lyncpin_core::session::input::Input;
+use lyncpin_protocol::id::Timestamp;
 use tokio::sync::oneshot;
 
 use super::SessionActor;

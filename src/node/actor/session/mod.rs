@@ -26,15 +26,15 @@ use std::sync::Arc;
 use actix::{Actor, ActorContext, ActorFutureExt, Addr, AsyncContext, Context, SpawnHandle, WrapFuture};
 use lyncpin_cluster::mutant::{Mutant, mutant};
 use lyncpin_cluster::runtime::check_in_simulation;
+use lyncpin_core::dialog::profile::is_phone_page;
+use lyncpin_core::people::user_index::Appearance;
+use lyncpin_core::session::effect::{Effect, EndReason};
+use lyncpin_core::session::input::{FlowId, Input};
+use lyncpin_core::session::{Batch, OpenQueries, Session};
 use lyncpin_cti::{LinkFailed, RequestId};
-use lyncpin_proto::csta::Service;
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::directory::Appearance;
-use lyncpin_proto::machine::effect::{Effect, EndReason};
-use lyncpin_proto::machine::input::{FlowId, Input};
-use lyncpin_proto::machine::profile::is_phone_page;
-use lyncpin_proto::machine::session::{Batch, OpenQueries, Session};
-use lyncpin_proto::sip;
+use lyncpin_protocol::csta::Service;
+use lyncpin_protocol::id::Timestamp;
+use lyncpin_protocol::sip;
 use tracing::{error, info};
 
 use self::answers::Answers;
@@ -203,7 +203,7 @@ impl SessionActor {
         let config = self.node.session_config.load();
         let is_move_expected = self.node.links.expects_move(&self.session.link, config.info_timeout_ms, self.now());
         self.session.set_move_expected(is_move_expected || self.is_between_links());
-        let cx = lyncpin_proto::machine::session::Context { config: &config, now: self.now() };
+        let cx = lyncpin_core::session::Context { config: &config, now: self.now() };
         self.batch.step(&mut self.session, cx, input, self.commit_ms);
         check_in_simulation("session", &self.session.id, || self.session.check_invariants(&self.batch.effects));
         if self.batch.is_closed() {
@@ -459,7 +459,7 @@ impl SessionActor {
     fn postpone_outage_report(&mut self) {
         if self.node.links.by_name(&self.session.link).is_some_and(|entry| entry.is_up()) {
             let config = self.node.session_config.load();
-            self.session.awaits_its_turn(lyncpin_proto::machine::session::Context { config: &config, now: self.now() });
+            self.session.awaits_its_turn(lyncpin_core::session::Context { config: &config, now: self.now() });
         }
     }
 }

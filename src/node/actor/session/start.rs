@@ -4,11 +4,11 @@ use std::sync::Arc;
 
 use actix::AsyncContext;
 use lyncpin_cluster::runtime::check_in_simulation;
-use lyncpin_proto::id::SessionId;
-use lyncpin_proto::machine::input::Retire;
-use lyncpin_proto::machine::routing::SignInResult;
-use lyncpin_proto::machine::server_choice::Requester;
-use lyncpin_proto::machine::session::{Context, Session};
+use lyncpin_core::failover::server_choice::Requester;
+use lyncpin_core::routing::SignInResult;
+use lyncpin_core::session::input::Retire;
+use lyncpin_core::session::{Context, Session};
+use lyncpin_protocol::id::SessionId;
 use tracing::{error, warn};
 
 use super::{SessionActor, Supervised, link_change};

@@ -12,10 +12,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_proto::config::Config;
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::call_back::CallBack;
-use lyncpin_proto::machine::call_journal::{Journal, WEEK_MS};
+use lyncpin_config::Config;
+use lyncpin_core::call_records::call_back::CallBack;
+use lyncpin_core::call_records::call_journal::{Journal, WEEK_MS};
+use lyncpin_protocol::id::Timestamp;
 use parking_lot::Mutex;
 use tokio::time::sleep;
 use tracing::{debug, info};

@@ -1,7 +1,7 @@
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 
-use lyncpin_proto::config::{CallRecords, examine};
-use lyncpin_proto::machine::call_journal::{OpenCall, PhoneCall};
+use lyncpin_config::{CallRecords, examine};
+use lyncpin_core::call_records::call_journal::{OpenCall, PhoneCall};
 use tokio::time::Instant;
 
 use super::total_bytes;

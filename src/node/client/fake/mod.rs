@@ -7,9 +7,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use lyncpin_proto::csta::{self, Event, EventBody, MonitorObject, Outcome, Payload, Service};
-use lyncpin_proto::sip::Message;
-use lyncpin_proto::sip::stream::{Frame, Framer, Limits};
+use lyncpin_protocol::csta::{self, Event, EventBody, MonitorObject, Outcome, Payload, Service};
+use lyncpin_protocol::sip::Message;
+use lyncpin_protocol::sip::stream::{Frame, Framer, Limits};
 use parking_lot::{Mutex, MutexGuard};
 use tokio::io::{AsyncReadExt, AsyncWriteExt, DuplexStream, duplex};
 use tokio::net::TcpListener;

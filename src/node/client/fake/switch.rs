@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use lyncpin_proto::csta::{
+use lyncpin_protocol::csta::{
     ConnectionId, ConnectionListItem, DeviceRef, EventBody, Failure, LocalState, Outcome, RedirectionRef, Service,
 };
 

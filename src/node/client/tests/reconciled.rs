@@ -1,8 +1,8 @@
 //! The view after events that the gateway has made from snapshots.
 
-use lyncpin_proto::csta::{DeviceRef, Event, LocalState};
-use lyncpin_proto::machine::call::{Call, Calls};
-use lyncpin_proto::machine::reconcile::reconcile;
+use lyncpin_core::session::call::{Call, Calls};
+use lyncpin_core::session::reconcile::reconcile;
+use lyncpin_protocol::csta::{DeviceRef, Event, LocalState};
 
 use crate::client::{CallView, Party};
 

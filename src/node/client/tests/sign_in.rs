@@ -1,5 +1,5 @@
-use lyncpin_proto::csta::{Document, Payload, Service, decode};
-use lyncpin_proto::sip::Message;
+use lyncpin_protocol::csta::{Document, Payload, Service, decode};
+use lyncpin_protocol::sip::Message;
 
 use super::*;
 use crate::client::fake::brief;

@@ -1,7 +1,7 @@
 //! The client detects each rule that a gateway breaks.
 
-use lyncpin_proto::csta::{self, EventBody, MonitorObject, Payload, Service};
-use lyncpin_proto::sip::Message;
+use lyncpin_protocol::csta::{self, EventBody, MonitorObject, Payload, Service};
+use lyncpin_protocol::sip::Message;
 
 use super::*;
 use crate::client::fake::{sample, sample_event};

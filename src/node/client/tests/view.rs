@@ -1,6 +1,6 @@
 //! The view during every call flow of the sample events.
 
-use lyncpin_proto::csta::{ConnectionId, DeviceRef, Event, EventBody, LocalState, RedirectionRef};
+use lyncpin_protocol::csta::{ConnectionId, DeviceRef, Event, EventBody, LocalState, RedirectionRef};
 use proptest::prelude::*;
 
 use crate::client::fake::sample_event;
@@ -368,7 +368,7 @@ fn any_event() -> impl Strategy<Value = Event> {
             7 => EventBody::CallCleared { call: connection, cause },
             8 | 9 => {
                 let secondary = Some(ConnectionId::new(other, LINE));
-                let item = lyncpin_proto::csta::ConnectionListItem {
+                let item = lyncpin_protocol::csta::ConnectionListItem {
                     new: Some(ConnectionId::new(other, device)),
                     old: Some(connection.clone()),
                     endpoint: Some(who.clone()),

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 pub use lyncpin_cluster::peer::{Dates, TlsFailure, node_name};
 use lyncpin_cluster::peer::{ReadPem, Security};
-use lyncpin_proto::config::{Cluster, LastGood, files, pem};
+use lyncpin_config::{Cluster, LastGood, files, pem};
 
 use super::{ClusterNodeError, tls_files};
 

@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use lyncpin_cluster::health::Obstacle;
 use lyncpin_cluster::node::Status;
-use lyncpin_cluster::standings::ExclusionReason;
-pub use lyncpin_cluster::standings::PeerFault;
 use lyncpin_cluster::stop_notice::ExitMessage;
+use lyncpin_cluster::voter_states::ExclusionReason;
+pub use lyncpin_cluster::voter_states::PeerFault;
 use serde::{Deserialize, Serialize};
 
 use super::{ClusterNode, ClusterNodeError, certificates};

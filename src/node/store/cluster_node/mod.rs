@@ -22,7 +22,7 @@ use lyncpin_cluster::peer::{Relay, Security};
 use lyncpin_cluster::raft::{Role, Timers, Voter};
 use lyncpin_cluster::replica::Replica;
 use lyncpin_cluster::wire::Kind;
-use lyncpin_proto::config::{Cluster, Config, LastGood, Machine, Pace, VoterRole};
+use lyncpin_config::{Cluster, Config, LastGood, Machine, Pace, VoterRole};
 use parking_lot::Mutex;
 use tokio::runtime::{Builder, Handle, Runtime};
 use tokio::sync::watch;
@@ -401,7 +401,7 @@ impl Peers for ClusterNode {
     }
 }
 
-fn voter(one: &lyncpin_proto::config::Voter) -> Voter {
+fn voter(one: &lyncpin_config::Voter) -> Voter {
     Voter { name: Cluster::voter_name(one.id), address: one.address.clone(), role: role(one.role) }
 }
 

@@ -3,9 +3,8 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-pub use lyncpin_cluster::recover;
-pub use lyncpin_cluster::recover::RecoverError;
-use lyncpin_proto::machine::session::Session;
+pub use lyncpin_cluster::recover::{self, RecoverError};
+use lyncpin_core::session::Session;
 
 use super::super::part_of;
 

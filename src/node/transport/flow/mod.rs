@@ -19,8 +19,8 @@ use std::time::Duration;
 
 use bytes::{Buf, Bytes, BytesMut};
 use lyncpin_cluster::mutant::{Mutant, mutant};
-use lyncpin_proto::sip::Message;
-use lyncpin_proto::sip::stream::{Frame, FrameError, Framer, Limits, StreamFault};
+use lyncpin_protocol::sip::Message;
+use lyncpin_protocol::sip::stream::{Frame, FrameError, Framer, Limits, StreamFault};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::time::{Sleep, sleep, timeout};
 use tracing::warn;

@@ -9,8 +9,8 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::task::AtomicWaker;
-use lyncpin_proto::machine::rules::TIMER_F_MS;
-use lyncpin_proto::sip::Message;
+use lyncpin_core::session::config::TIMER_F_MS;
+use lyncpin_protocol::sip::Message;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::time::{Instant, Sleep, sleep};
 

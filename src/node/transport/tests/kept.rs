@@ -1,6 +1,6 @@
 //! A node that starts with broken certificate files.
 
-use lyncpin_proto::config::{Config, LastGood};
+use lyncpin_config::{Config, LastGood};
 
 use super::certificates::*;
 use super::*;

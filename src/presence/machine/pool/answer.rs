@@ -1,7 +1,6 @@
 //! The meaning of each response of the pool: one table for all requests.
 
-use lyncpin_proto::sip::dialog;
-use lyncpin_proto::sip::{Message, NameAddr};
+use lyncpin_protocol::sip::{Message, NameAddr, dialog};
 
 /// The consequence of a final answer.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -44,7 +43,7 @@ impl Disposition {
         let status = answer.status().unwrap_or(500);
         let cause = || match diagnosis(answer) {
             Some(reason) => format!("the pool answers {status}: {reason}"),
-            None => format!("the pool answers {status} {}", lyncpin_proto::sip::reason_of(status)),
+            None => format!("the pool answers {status} {}", lyncpin_protocol::sip::reason_of(status)),
         };
         match status {
             200..=299 if dialog::has_too_many_routes(answer) => {
@@ -100,7 +99,7 @@ fn moved(answer: &Message, pool: &str) -> Disposition {
 
 #[cfg(test)]
 mod tests {
-    use lyncpin_proto::sip::reason_of;
+    use lyncpin_protocol::sip::reason_of;
 
     use super::*;
 

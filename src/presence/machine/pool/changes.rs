@@ -7,12 +7,13 @@
 //! | `phoneState` | a call of the person's phone | until the call or our registration ends |
 //! | `machineState` | a computer, while the person runs no Lync client | until they log out, or our registration ends |
 
+use lyncpin_core::people::lync_presence::class_of;
+
 use super::io::Choice;
 use super::table::{SELF, Table};
-use crate::machine::document::{CONTAINERS, DND_STATE, ExpireType, Publication, State, StateKind, USER_STATE};
+use crate::document::{CONTAINERS, DND_STATE, ExpireType, Publication, State, StateKind, USER_STATE};
 use crate::machine::rules::CALL_TOKEN;
 use crate::machine::{EndpointStates, LyncPresence};
-use lyncpin_proto::lync_presence::class_of;
 
 /// Clients cut longer texts.
 const TEXT_CHARS_MAX: usize = 64;

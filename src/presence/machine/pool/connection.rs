@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use lyncpin_cluster::backoff::Backoff;
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::machine::transaction::timeout_at;
-use lyncpin_proto::sip::{Message, transaction};
+use lyncpin_core::dialog::transaction::timeout_at;
+use lyncpin_protocol::id::Timestamp;
+use lyncpin_protocol::sip::{Message, transaction};
 
 use super::Timers;
 use super::io::{Effect, PoolEvent, Settings};

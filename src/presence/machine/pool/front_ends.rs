@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::sip::{Message, Uri};
+use lyncpin_protocol::id::Timestamp;
+use lyncpin_protocol::sip::{Message, Uri};
 
 use super::answer::Disposition;
 use super::io::{Effect, Input, PoolEvent, PoolRequest, Settings};

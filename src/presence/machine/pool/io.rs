@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use lyncpin_proto::sip::Message;
+use lyncpin_protocol::sip::Message;
 use serde::{Deserialize, Serialize};
 
 use crate::machine::{EndpointStates, LyncPresence, Origin};

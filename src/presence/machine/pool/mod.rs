@@ -24,8 +24,8 @@ use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::Arc;
 
 use lyncpin_cluster::backoff::Backoff;
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::sip::{Message, reason_of};
+use lyncpin_protocol::id::Timestamp;
+use lyncpin_protocol::sip::{Message, reason_of};
 
 use self::answer::Disposition;
 use self::connection::{Connection, Owner, RequestKind, Silence, Timer};

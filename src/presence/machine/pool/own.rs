@@ -4,14 +4,14 @@ use std::fmt::Write;
 use std::sync::Arc;
 
 use blake2::{Blake2s256, Digest};
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::lync_presence::class_of;
+use lyncpin_core::people::lync_presence::class_of;
+use lyncpin_protocol::id::Timestamp;
 use ring::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
 
 use super::changes::{Changes, is_shown_as};
 use super::io::{Choice, PoolEvent, PoolMemory};
 use super::table::{SELF, Table};
-use crate::machine::document::{Categories, Fault, Publication, Publish, USER_STATE, WRONG_VERSION};
+use crate::document::{Categories, Fault, Publication, Publish, USER_STATE, WRONG_VERSION};
 use crate::machine::rules::CALL_TOKEN;
 use crate::machine::{EndpointStates, LyncPresence, Origin};
 

@@ -5,17 +5,15 @@
 use std::sync::Arc;
 
 use lyncpin_cluster::backoff::Backoff;
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::sip::{Message, NameAddr};
+use lyncpin_protocol::id::Timestamp;
+use lyncpin_protocol::sip::{Message, NameAddr};
 
 use super::answer::Disposition;
 use super::connection::{Connection, Owner, RequestKind, Timer};
 use super::io::{PoolEvent, PoolMemory};
 use super::own::{Endpoint, Next, OwnPresence, Repair};
 use super::series::{Series, add_notification_extensions, expires_s};
-use crate::machine::document::{
-    Fault, PUBLISH_TYPE, Publish, ROAMING_SELF, ROAMING_SELF_TYPE, RoamingData, roaming_list,
-};
+use crate::document::{Fault, PUBLISH_TYPE, Publish, ROAMING_SELF, ROAMING_SELF_TYPE, RoamingData, roaming_list};
 use crate::machine::{EndpointStates, LyncPresence};
 
 const REGISTRATION_S: u64 = 600;

@@ -1,7 +1,7 @@
 //! Requests that belong together: those of a registration, or of a subscription's dialog (RFC 3261 §10.2, §12.2.1).
 
-use lyncpin_proto::sip::dialog::{self, Request};
-use lyncpin_proto::sip::{Message, NameAddr};
+use lyncpin_protocol::sip::dialog::{self, Request};
+use lyncpin_protocol::sip::{Message, NameAddr};
 
 #[derive(Clone, Debug)]
 pub(super) struct Series {

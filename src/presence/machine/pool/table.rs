@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use super::io::Choice;
-use crate::machine::LyncPresence;
-use crate::machine::document::{
+use crate::document::{
     CONTAINERS, Categories, Category, DND_STATE, ExpireType, Publication, State, StateKind, USER_STATE,
 };
+use crate::machine::LyncPresence;
 
 /// More values of one person are ignored.
 const ENTRIES_MAX: usize = 500;

@@ -4,19 +4,19 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::sip::Message;
+use lyncpin_protocol::id::Timestamp;
+use lyncpin_protocol::sip::Message;
 
 use super::answer::Disposition;
 use super::connection::{Connection, Owner, RequestKind, Timer};
 use super::io::PoolEvent;
 use super::person::Person;
 use super::series::{Series, add_notification_extensions, expires_s};
-use crate::machine::LyncPresence;
-use crate::machine::document::{
+use crate::document::{
     BATCH_TYPE, Batch, BatchAction, CATEGORIES_TYPE, Categories, Notification, PRESENCE, RELATED_TYPE, RLMI_TYPE,
     SubscriptionResult,
 };
+use crate::machine::LyncPresence;
 
 /// Maximum number of people in one subscription.
 const PEOPLE_MAX: usize = 1_000;

@@ -12,9 +12,9 @@ mod tests;
 
 use std::ops::RangeInclusive;
 
-use lyncpin_proto::config::Diagnostic;
-use lyncpin_proto::machine::centre::CentreStatus;
-pub use lyncpin_proto::machine::centre::UserType;
+use lyncpin_config::Diagnostic;
+use lyncpin_core::people::centre::CentreStatus;
+pub use lyncpin_core::people::centre::UserType;
 
 pub use self::read::{RULES_BYTES_MAX, read};
 use super::LyncPresence;

@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use lyncpin_proto::config::Diagnostic;
-use lyncpin_proto::csta::tree::{Element, Tree};
-use lyncpin_proto::machine::centre::UserType;
+use lyncpin_config::Diagnostic;
+use lyncpin_core::people::centre::UserType;
+use lyncpin_protocol::csta::tree::{Element, Tree};
 
 use super::{Condition, Configuration, Mapping, Profile, Rules, Scope, UserState, overlap_warnings};
 

@@ -57,7 +57,7 @@ fn diagnostics(text: &str) -> (Vec<(usize, &'static str)>, bool) {
         Ok((_, warnings)) => (warnings, false),
         Err(diagnostics) => (diagnostics, true),
     };
-    let describe = |diagnostic: lyncpin_proto::config::Diagnostic| {
+    let describe = |diagnostic: lyncpin_config::Diagnostic| {
         assert!(!diagnostic.allowed.is_empty() && !diagnostic.remedy.is_empty(), "{diagnostic}");
         (diagnostic.line.expect("a line"), diagnostic.rule)
     };

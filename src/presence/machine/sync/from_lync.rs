@@ -1,6 +1,6 @@
 //! The direction from Lync to the contact centre: which presence is a change, and which status follows from it.
 
-use lyncpin_proto::lync_presence::class_of;
+use lyncpin_core::people::lync_presence::class_of;
 use serde::{Deserialize, Serialize};
 
 use super::{Context, Effect, Side, Sync};

@@ -20,9 +20,9 @@
 mod from_lync;
 
 use lyncpin_cluster::mutant::{Mutant, mutant};
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::lync_presence::class_of;
-use lyncpin_proto::machine::centre::CentreStatus;
+use lyncpin_core::people::centre::CentreStatus;
+use lyncpin_core::people::lync_presence::class_of;
+use lyncpin_protocol::id::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use self::from_lync::Interruption;

@@ -1,6 +1,6 @@
 //! A contact centre in daily use: agents with its own client, conferences, slow servers and missing rights.
 
-use lyncpin_admin::{Backend, NodeCommand};
+use lyncpin_http::{Backend, NodeCommand};
 
 use super::*;
 use crate::support::wait::until;

@@ -7,16 +7,16 @@ use std::fs;
 use std::time::Duration;
 
 use lyncpin::gateway::{Gateway, Options, block_on};
+use lyncpin_config::check;
 use lyncpin_lab::pbx::{DeviceRange, Did, Occurrence, PbxLab, Reply, Request};
 use lyncpin_node::client::{CallView, Phase, RccUser};
-use lyncpin_proto::config::check;
-use lyncpin_proto::csta::{ConnectionId, Failure, LocalState, Outcome, Service};
+use lyncpin_protocol::csta::{ConnectionId, Failure, LocalState, Outcome, Service};
 
 use super::rig::{PATIENCE, account, is_clean, one_call, talk};
-use crate::support::gateway::users_of;
+use crate::support::gateway::{self, users_of};
+use crate::support::pbx;
 use crate::support::users::{FRONT_ENDS, front_end, named_users};
 use crate::support::wait::{WAIT, accept_if, until};
-use crate::support::{gateway, pbx};
 
 const USERS: usize = 5;
 /// People without Lync. The contact centre's list of all users has more than one page.

@@ -11,20 +11,21 @@ use std::sync::{LazyLock, Weak};
 use std::time::{Duration, Instant};
 
 use futures_util::future::BoxFuture;
-use lyncpin_admin::feature::status::{PEER_WAIT, PublishedStatus, refresh};
-use lyncpin_admin::{
+use lyncpin_core::alert::Tag;
+use lyncpin_http::feature::status::{PEER_WAIT, PublishedStatus, refresh};
+use lyncpin_http::health::stop;
+use lyncpin_http::{
     ApiError, Backend, ClusterView, Done, NodeView, Readiness, Refusal, RefusalView, SeenNode, ServiceView,
-    TakeoverView, missing_links, stop,
+    TakeoverView, missing_links,
 };
 use lyncpin_node::actor::node::takeovers::Takeover;
 use lyncpin_node::store::cluster_node::health::StoreFault;
 use lyncpin_node::store::cluster_node::{ClusterNode, FEATURE_LEVEL, StatusSource};
-use lyncpin_proto::alert::Tag;
-use lyncpin_proto::id::Timestamp;
-use lyncpin_site::node_status::NodeStatus;
-use lyncpin_site::pair_address::VirtualIp;
-use lyncpin_site::turn;
-use lyncpin_users::alerts::{correct_refusal_advice, users_differ};
+use lyncpin_ops::node_status::NodeStatus;
+use lyncpin_ops::restart_lock;
+use lyncpin_ops::virtual_ip::VirtualIp;
+use lyncpin_people::user_list::alerts::{correct_refusal_advice, users_differ};
+use lyncpin_protocol::id::Timestamp;
 
 use super::NodeBackend;
 use super::store_alerts::store_alerts;
@@ -100,7 +101,7 @@ pub(super) async fn cluster_view(pair: &ClusterNode, local_view: NodeView) -> Cl
     let mut alerts = store_alerts(&faults, witness);
     let spare_failures = if alerts.is_empty() && !is_one_behind { spare_failures(&nodes, &status.voting) } else { 0 };
     alerts.extend(users_differ(&nodes));
-    alerts.extend(turn::alert(pair));
+    alerts.extend(restart_lock::alert(pair));
     let cluster = ClusterView {
         name,
         epoch,
@@ -116,7 +117,7 @@ pub(super) async fn cluster_view(pair: &ClusterNode, local_view: NodeView) -> Cl
 }
 
 /// The refused sign-ins of all nodes that answer, newest first.
-pub(super) async fn refusals(pair: &ClusterNode, local_view: NodeView, refusals: Vec<RefusalView>) -> Vec<RefusalView> {
+pub(crate) async fn refusals(pair: &ClusterNode, local_view: NodeView, refusals: Vec<RefusalView>) -> Vec<RefusalView> {
     let mut all = refusals;
     let mut nodes = Vec::new();
     for status in NodeStatus::of_others(pair).await {
@@ -261,7 +262,7 @@ pub(super) fn may_have_successor_soon(cluster: &ClusterView, local_name: &str, i
 }
 
 /// Raises the level to the highest one that all voters support. So each of them must answer.
-pub(super) async fn raise_feature_level(backend: &dyn Backend) -> Result<Done, ApiError> {
+pub(crate) async fn raise_feature_level(backend: &dyn Backend) -> Result<Done, ApiError> {
     let pair = backend.feature::<ClusterNode>()?;
     let cluster = cluster_view(&pair, backend.node()).await;
     let mut silent = Vec::new();

@@ -1,4 +1,4 @@
-use lyncpin_proto::alert::{Alert, AlertKind};
+use lyncpin_core::alert::{Alert, AlertKind};
 
 use super::*;
 

@@ -8,9 +8,9 @@
 //!
 //! After each call, the link carries out [`Phones::take_notices`]. It sends [`Phones::next_request`] at its own pace.
 
+mod cache;
 mod phone;
 mod phone_system;
-mod picture;
 mod queue;
 mod subscriptions;
 #[cfg(test)]
@@ -19,14 +19,14 @@ mod tests;
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
+use lyncpin_config::Cti;
+use lyncpin_core::failover::server_choice::Presence;
 use lyncpin_cti::{LinkFailed, RequestId};
-use lyncpin_proto::config::Cti;
-use lyncpin_proto::csta::{Features, Outcome, Service};
-use lyncpin_proto::id::{SessionId, Timestamp};
-use lyncpin_proto::machine::server_choice::Presence;
+use lyncpin_protocol::csta::{Features, Outcome, Service};
+use lyncpin_protocol::id::{SessionId, Timestamp};
 
+use self::cache::{Part, Validity};
 use self::phone::{Audit, Phone, Trust};
-use self::picture::{Part, Validity};
 pub use self::queue::Priority;
 use self::queue::{Job, Queue};
 use self::subscriptions::{Stage, Subscriber};

@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
+use lyncpin_core::failover::server_choice::Presence;
+use lyncpin_core::session::SNAPSHOT_RETRY_MS;
 use lyncpin_cti::LinkFailed;
-use lyncpin_proto::csta::{Event, EventBody, Failure, LocalState, Outcome};
-use lyncpin_proto::id::{SessionId, Timestamp};
-use lyncpin_proto::machine::server_choice::Presence;
-use lyncpin_proto::machine::session::SNAPSHOT_RETRY_MS;
+use lyncpin_protocol::csta::{Event, EventBody, Failure, LocalState, Outcome};
+use lyncpin_protocol::id::{SessionId, Timestamp};
 
-use super::picture::{Part, PhoneCache, Validity};
+use super::cache::{Part, PhoneCache, Validity};
 use super::queue::Priority;
 use super::subscriptions::{Stage, Subscriber};
 use super::{Abilities, Notice, REFUSED_MS, RETENTION_MS, RETRY_MS, retention_ms};

@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
+use lyncpin_core::failover::server_choice::Presence;
 use lyncpin_cti::LinkFailed;
-use lyncpin_proto::csta::{Event, EventBody, Failure, MonitorObject, Outcome, Service};
-use lyncpin_proto::id::{SessionId, Timestamp};
-use lyncpin_proto::machine::server_choice::Presence;
+use lyncpin_protocol::csta::{Event, EventBody, Failure, MonitorObject, Outcome, Service};
+use lyncpin_protocol::id::{SessionId, Timestamp};
 
+use super::cache::{Part, PhoneCache, Validity};
 use super::phone::{Audit, Step, Trust};
-use super::picture::{Part, PhoneCache, Validity};
 use super::queue::{Job, Priority, Queue};
 use super::subscriptions::{Expectation, Stage};
 use super::{Notice, Phones, RETENTION_MS, RETRY_MS, ROOM_RETRY_MS, Receipt, Request};

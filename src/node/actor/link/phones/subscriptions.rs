@@ -3,14 +3,14 @@
 use std::mem::discriminant;
 use std::sync::Arc;
 
+use lyncpin_core::session::call::Calls;
 use lyncpin_cti::{LinkFailed, RequestId};
-use lyncpin_proto::csta::{CallInSnapshot, EventBody, LocalState, Service};
-use lyncpin_proto::id::{SessionId, Timestamp};
-use lyncpin_proto::machine::call::Calls;
+use lyncpin_protocol::csta::{CallInSnapshot, EventBody, LocalState, Service};
+use lyncpin_protocol::id::{SessionId, Timestamp};
 use tokio::sync::mpsc;
 
+use super::cache::Part;
 use super::phone::Trust;
-use super::picture::Part;
 use super::queue::{Job, Priority};
 use super::{MonitorReason, Phones, Receipt, Request, retention_ms};
 use crate::actor::messages::{self, Purpose, Synchronise};

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use lyncpin_proto::csta::{
+use lyncpin_protocol::csta::{
     CallInSnapshot, ConnectionId, DeviceRef, Event, EventBody, Failure, LocalState, MonitorObject,
 };
 use proptest::prelude::*;

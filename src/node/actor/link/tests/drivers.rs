@@ -2,8 +2,8 @@
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use lyncpin_core::link::{Received, SystemStatus};
 use lyncpin_cti::{Driver, EncodeError, IsAmbiguous, LinkBroken, Output};
-use lyncpin_proto::machine::link::{Received, SystemStatus};
 
 use super::*;
 
@@ -70,7 +70,7 @@ impl Driver for Lines {
 }
 
 fn answer_call() -> Service {
-    Service::AnswerCall { call: lyncpin_proto::csta::ConnectionId::new("1", "5101") }
+    Service::AnswerCall { call: lyncpin_protocol::csta::ConnectionId::new("1", "5101") }
 }
 
 #[test]

@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use lyncpin_proto::alert::AlertKind;
-use lyncpin_proto::config::Cti;
-use lyncpin_proto::csta::{
+use lyncpin_config::Cti;
+use lyncpin_core::alert::AlertKind;
+use lyncpin_protocol::csta::{
     CallInSnapshot, ConnectionId, DeviceRef, Event, EventBody, Failure, LocalState, Outcome, Service,
 };
-use lyncpin_proto::id::SessionId;
+use lyncpin_protocol::id::SessionId;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 

@@ -8,7 +8,7 @@ mod rig;
 use std::time::Duration;
 
 use lyncpin_cti::RequestId;
-use lyncpin_proto::csta::{Event, Outcome, Service};
+use lyncpin_protocol::csta::{Event, Outcome, Service};
 use tokio::time::{Instant, sleep};
 
 use self::rig::{Rig, fast, in_stopped_time, monitor, snapshot};

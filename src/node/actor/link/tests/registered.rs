@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use actix::Actor;
-use lyncpin_proto::csta::{DeviceRef, Event, EventBody, Failure, Outcome};
-use lyncpin_proto::id::SessionId;
+use lyncpin_protocol::csta::{DeviceRef, Event, EventBody, Failure, Outcome};
+use lyncpin_protocol::id::SessionId;
 use tokio::sync::oneshot;
 
 use super::rig::{Rig, fast, in_stopped_time, monitor};

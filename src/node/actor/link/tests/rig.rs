@@ -4,13 +4,13 @@ use std::collections::VecDeque;
 use std::future::Future;
 use std::time::Duration;
 
+use lyncpin_config::Secret;
+use lyncpin_core::alert::Alert;
+use lyncpin_core::link::LoginRefusal;
 use lyncpin_cti::csta::app_session::{self, AppSession};
 use lyncpin_cti::csta::frame::{self, Frame, FrameReader};
 use lyncpin_cti::{BoxedStream, Connecting, CtiAddress, RequestId};
-use lyncpin_proto::alert::Alert;
-use lyncpin_proto::config::Secret;
-use lyncpin_proto::csta::{self, DeviceRef, Document, ED3, EventBody, MonitorObject, Outcome, Payload, Service};
-use lyncpin_proto::machine::link::LoginRefusal;
+use lyncpin_protocol::csta::{self, DeviceRef, Document, ED3, EventBody, MonitorObject, Outcome, Payload, Service};
 use tokio::io::{AsyncReadExt, AsyncWriteExt, DuplexStream};
 use tokio::sync::{Notify, mpsc};
 use tokio::task::LocalSet;

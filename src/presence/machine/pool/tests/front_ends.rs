@@ -2,8 +2,8 @@
 
 use std::collections::VecDeque;
 
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::sip::{Message, reason_of};
+use lyncpin_protocol::id::Timestamp;
+use lyncpin_protocol::sip::{Message, reason_of};
 
 use super::rig::{ALICE, categories, line};
 use crate::machine::pool::{

@@ -2,7 +2,7 @@
 
 use super::publish::conflict;
 use super::rig::{ALICE, Rig, categories, chosen, device, presence, shown};
-use crate::machine::document::{Category, ExpireType};
+use crate::document::{Category, ExpireType};
 use crate::machine::pool::Input;
 
 const NOTHING: [&str; 0] = [];

@@ -1,7 +1,7 @@
 //! Publications: versions, conflicts with the person's own client, and what counts as ours.
 
 use super::rig::{ALICE, Rig, categories, chosen, device, our_device, presence, shown};
-use crate::machine::document::{Category, FAULT_TYPE, Fault, WRONG_VERSION, WrongVersion};
+use crate::document::{Category, FAULT_TYPE, Fault, WRONG_VERSION, WrongVersion};
 use crate::machine::pool::{Input, PoolRequest};
 use crate::machine::{EndpointStates, LyncPresence};
 

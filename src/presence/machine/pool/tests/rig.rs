@@ -2,11 +2,11 @@
 
 use std::collections::VecDeque;
 
-use lyncpin_proto::id::Timestamp;
-use lyncpin_proto::sip::{Message, reason_of};
+use lyncpin_protocol::id::Timestamp;
+use lyncpin_protocol::sip::{Message, reason_of};
 
+use crate::document::{Batch, Categories, Category, Publish, RoamingData, State, StateKind, USER_STATE};
 use crate::machine::LyncPresence;
-use crate::machine::document::{Batch, Categories, Category, Publish, RoamingData, State, StateKind, USER_STATE};
 use crate::machine::pool::own::Endpoint;
 use crate::machine::pool::{Effect, Input, Pool, PoolEvent, PoolMemory, PoolRequest, Settings};
 

@@ -1,9 +1,9 @@
 //! People who are only watched.
 
-use lyncpin_proto::sip::Message;
+use lyncpin_protocol::sip::Message;
 
 use super::rig::{Rig, presence};
-use crate::machine::document::{
+use crate::document::{
     CATEGORIES_TYPE, Categories, Category, RLMI_TYPE, ResourceList, State, StateKind, SubscriptionResult, related,
 };
 use crate::machine::pool::{Input, PoolRequest};

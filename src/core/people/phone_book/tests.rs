@@ -1,0 +1,220 @@
+use super::*;
+use crate::people::appearance::Appearance;
+
+fn person(name: &str, department: &str, mail: &str) -> Person {
+    Person { name: name.into(), department: department.into(), mail: mail.into(), ..Person::default() }
+}
+
+fn user(name: &str, sip: &str, line: &str, device: &str) -> Contact {
+    let appearance = Appearance::new(format!("sip:{sip}@contoso.com"), line, device);
+    ListedUser { id: String::new(), appearance, person: person(name, "Sales", "") }.into()
+}
+
+fn contact(name: &str, mail: &str, numbers: &[&str]) -> Contact {
+    let numbers = numbers.iter().map(ToString::to_string).collect();
+    Contact { person: person(name, "Office", mail), numbers, ..Contact::default() }
+}
+
+fn names(found: &(Vec<Contact>, usize)) -> Vec<&str> {
+    found.0.iter().map(|contact| contact.person.name.as_str()).collect()
+}
+
+fn book() -> PhoneBook {
+    PhoneBook::new([
+        user("Hans Beck", "hans", "tel:+498912345102", "5102"),
+        user("Jörg Müller", "joerg", "tel:+498912345103;ext=5103", "5103"),
+        user("Anna Beck", "anna", "tel:+498912345101;ext=5101", "SEP001122334455"),
+        user("", "zed", "tel:+498912345104", "7104"),
+    ])
+}
+
+#[test]
+fn people_with_the_mail_address_of_their_team_stay_apart() {
+    let mut anna = user("Anna Beck", "anna", "tel:+498912345101", "5101");
+    anna.person.mail = "service@contoso.com".into();
+    let others = [("Carl", "tel:+498912345201"), ("Dora", "tel:+498912345202"), ("Beck, Anna", "tel:+491705550101")];
+    let book = PhoneBook::new(
+        [anna].into_iter().chain(others.map(|(name, number)| contact(name, "service@contoso.com", &[number]))),
+    );
+    assert_eq!(others.map(|(_, number)| book.name_of(number)), [Some("Carl"), Some("Dora"), Some("Anna Beck")]);
+}
+
+const SWITCHBOARD: &str = "tel:+49695550100";
+
+fn behind_switchboard(name: &str, mail: &str, mobile: &str) -> Contact {
+    Contact { person: person(name, "", mail), ..contact("", "", &[SWITCHBOARD, mobile]) }
+}
+
+#[test]
+fn contacts_with_different_names_keep_their_own_numbers() {
+    for pair in [
+        ["Ute Eins", "Udo Zwei"],
+        ["Ute Eins", "U. Eins"],
+        ["Eins", "Ute Eins"],
+        ["Jan Berg", "Jan Berg jun."],
+        ["Martin Thomas", "Thomas Martin"],
+        ["Lê Hùng", "Lê Hưng"],
+        ["Ute Eins", ""],
+    ] {
+        for mail in ["", "info@example.com"] {
+            let mobiles = ["tel:+491715550101", "tel:+491715550102"];
+            let both = [0, 1].map(|at| behind_switchboard(pair[at], mail, mobiles[at]));
+            let book = PhoneBook::new(both.clone());
+            assert_eq!(mobiles.map(|mobile| book.contact_of(mobile).unwrap()), both);
+        }
+    }
+}
+
+#[test]
+fn a_shared_number_shows_the_first_names_and_each_sharer_is_listed_once() {
+    let all = ["A", "B", "C", "D", "E", "F"].map(|name| behind_switchboard(name, "info@example.com", "tel:600"));
+    assert_eq!(PhoneBook::new(all[..2].to_vec()).name_of(SWITCHBOARD), Some("A / B"));
+    let book = PhoneBook::new([all.clone(), all].concat());
+    assert_eq!((book.len(), book.name_of(SWITCHBOARD)), (6, Some("A / B / C / …")));
+    assert_eq!(book.contact_of(SWITCHBOARD), None);
+}
+
+#[test]
+fn a_colleague_gets_no_number_of_another_person() {
+    for (colleague, others, people) in [
+        ("Anna Beck", ["Hans Roth", "Hans Roth"], 2),
+        ("Beck", ["Anna Beck", "Hans Beck"], 2),
+        ("Bert Adam", ["A. Adam", "A. Adam"], 2),
+        ("Joerg Mueller", ["Jörg Müller", "J. Müller"], 1),
+    ] {
+        let mut entries = vec![user(colleague, "team", SWITCHBOARD, "5100")];
+        entries.extend(others.map(|name| behind_switchboard(name, "team@contoso.com", "tel:+491715550101")));
+        assert_eq!(PhoneBook::new(entries).len(), people, "{colleague}");
+    }
+}
+
+#[test]
+fn parts_of_names_departments_and_numbers_find_people_in_any_order() {
+    let book = book();
+    for (search, expected) in [
+        ("", vec!["Anna Beck", "Hans Beck", "Jörg Müller", ""]),
+        ("an", vec!["Anna Beck", "Hans Beck"]),
+        ("BECK sal an", vec!["Anna Beck", "Hans Beck"]),
+        ("muller", vec!["Jörg Müller"]),
+        ("Mueller jorg", vec!["Jörg Müller"]),
+        ("089 1234-5103", vec!["Jörg Müller"]),
+        ("7104", vec![""]),
+        ("sep0011", vec!["Anna Beck"]),
+        ("hans@contoso.com", vec!["Hans Beck"]),
+        ("nobody", vec![]),
+    ] {
+        assert_eq!(names(&book.find(search, 10)), expected, "{search}");
+    }
+    let (found, total) = book.find("beck", 1);
+    assert_eq!((found.len(), total), (1, 2));
+    assert_eq!(found[0].numbers, ["tel:+498912345101;ext=5101"]);
+    assert_eq!(found[0].sip, "sip:anna@contoso.com");
+}
+
+#[test]
+fn people_are_listed_in_another_order_and_then_in_that_of_names() {
+    let number = |contact: &Contact| std::cmp::Reverse(contact.numbers.first().and_then(|number| sort_key(number)));
+    let by_number = book().find_in_order("", 3, number);
+    assert_eq!((names(&by_number), by_number.1), (vec!["", "Jörg Müller", "Hans Beck"], 4));
+    let by_department = book().find_in_order("beck", 10, |contact| sort_key(&contact.person.department));
+    assert_eq!(names(&by_department), ["Anna Beck", "Hans Beck"]);
+    assert_eq!((sort_key("Ägypten (Süd)"), sort_key(" – ")), (Some("agypten sud".to_owned()), None));
+}
+
+#[test]
+fn entries_of_one_person_become_one_and_the_first_source_counts() {
+    let mut second = user("Anna B.", "Anna", "tel:+498912345101;ext=5101", "5101");
+    second.person.title = "Head of Sales".into();
+    let book = PhoneBook::new([
+        contact("Beck, Anna", "", &["+49 89 1234 5101;ext=5101", "+49 170 5550101"]),
+        user("Anna Beck", "anna", "tel:+498912345101;ext=5101", "5101"),
+        second,
+        contact("A. Beck", "ANNA@contoso.com", &["tel:+491705550102"]),
+    ]);
+    let (found, total) = book.find("", 10);
+    assert_eq!(total, 1);
+    let anna = &found[0];
+    assert_eq!(
+        (anna.person.name.as_str(), anna.person.title.as_str(), anna.person.department.as_str()),
+        ("Anna Beck", "Head of Sales", "Sales")
+    );
+    assert_eq!(anna.numbers, ["tel:+498912345101;ext=5101", "+49 170 5550101", "tel:+491705550102"]);
+}
+
+#[test]
+fn colleagues_who_share_a_phone_stay_two_people() {
+    let shared = "tel:+498912345100";
+    let book = PhoneBook::new([
+        user("Anna Beck", "anna", shared, "5100"),
+        user("Tom Maier", "tom", shared, "5100"),
+        contact("Reception", "", &[shared]),
+        contact("Tom Maier", "", &[shared]),
+    ]);
+    assert_eq!(names(&book.find("", 10)), ["Anna Beck", "Reception", "Tom Maier"]);
+    assert_eq!(book.name_of(shared), None, "the caller is ambiguous");
+}
+
+#[test]
+fn a_phone_has_a_name_of_its_own_if_it_is_not_one_persons() {
+    let phone = |name: &str, number: &str| Contact { phones: vec!["5100".into()], ..contact(name, "", &[number]) };
+    let (shared, own) = ("tel:+498912345100", "tel:+498912345101");
+    let book = PhoneBook::new([
+        user("Anna Beck", "anna", shared, "5100"),
+        user("Tom Maier", "tom", shared, "5100"),
+        phone("Reception", shared),
+        phone("Room 12", own),
+        contact("Hans Ager", "hans@contoso.com", &[own]),
+        phone("Workshop", "tel:5109"),
+    ]);
+    let names = [shared, own, "5109"].map(|number| book.name_of(number));
+    assert_eq!(names, [Some("Reception"), Some("Hans Ager"), Some("Workshop")]);
+    assert_eq!(book.find("workshop", 10).1, 1);
+}
+
+#[test]
+fn a_caller_has_the_name_of_the_only_person_with_the_number() {
+    let book = book();
+    for (number, name) in [
+        ("tel:+498912345101;ext=5101", Some("Anna Beck")),
+        ("+49 (0)89 1234-5102", Some("Hans Beck")),
+        ("sip:Joerg@CONTOSO.com", Some("Jörg Müller")),
+        ("tel:+498912345104", None),
+        ("tel:+498912345101", None),
+        ("anonymous", None),
+        ("", None),
+    ] {
+        assert_eq!(book.name_of(number), name, "{number}");
+    }
+}
+
+#[test]
+fn a_number_of_several_contacts_names_their_company_and_an_extension_hides_no_contact() {
+    let outside = |name: &str, company: &str, number: &str| Contact {
+        person: person(name, company, ""),
+        numbers: vec![number.into()],
+        ..Contact::default()
+    };
+    let book = PhoneBook::new([
+        outside("Eve Lang", "Acme, Inc., Sales", "tel:+49695550"),
+        outside("Tom Kurz", "Acme, Inc., Service", "tel:+49695550"),
+        outside("Ida Berg", "Hafen", "tel:+49405550;ext=204"),
+        outside("Jan Holz", "Werft", "tel:+49305550"),
+        outside("Kai Sand", "Werft", "tel:+49305550;ext=12"),
+        outside("Lea Moor", "Werft", "tel:+49215550"),
+        outside("Max Tal", "Werften", "tel:+49215550"),
+        outside("Gate", "", "tel:+49891230;ext=99"),
+        user("Anna Beck", "anna", "tel:+49891230;ext=5101", "5101"),
+    ]);
+    for (number, name) in [
+        ("tel:+49695550", Some("Acme, Inc.")),
+        ("tel:+49405550", Some("Ida Berg")),
+        ("tel:+49405550;ext=204", Some("Ida Berg")),
+        ("tel:+49405550;ext=205", None),
+        ("tel:+49305550", Some("Werft")),
+        ("tel:+49305550;ext=12", Some("Kai Sand")),
+        ("tel:+49215550", Some("Lea Moor / Max Tal")),
+        ("tel:+49891230", None),
+    ] {
+        assert_eq!(book.name_of(number), name, "{number}");
+    }
+}

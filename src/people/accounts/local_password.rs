@@ -1,0 +1,49 @@
+//! Decides whether a sign-in is meant for a local account or for Active Directory, and checks a local account's password.
+//!
+//! Both pages have one field for the name, and a person may have both kinds of account. If a local password were sent to
+//! Active Directory, it would count towards a lock-out there, and the sign-in would fail while the domain is down. So local
+//! accounts come first:
+//!
+//! | the typed name is | the password is checked by |
+//! |---|---|
+//! | the name of a local account | that account alone |
+//! | the mail address of a local account's person | that account; if it is not accepted, then by Active Directory |
+//! | anything else | Active Directory; without one, it is refused like a wrong password |
+
+use lyncpin_http::ApiError;
+use lyncpin_http::auth::guesses::{Guesser, Page};
+use lyncpin_http::auth::password::PasswordCheck;
+use lyncpin_http::backend_slot::BackendSlot;
+
+use super::Accounts;
+use super::account_book::{Account, account_name};
+use super::records::SiteAccounts;
+
+/// Returns the result of the check, with the local account that the name means, if any. `None`: the caller must ask Active
+/// Directory.
+pub async fn check_local(
+    slot: &BackendSlot,
+    by: Guesser,
+    (typed, password): (&str, &str),
+    has_domain: bool,
+) -> Result<Option<(PasswordCheck, Option<Account>)>, ApiError> {
+    let node = slot.backend();
+    let book = SiteAccounts::of(&*node)?.load()?;
+    // An invalid name counts as unknown. So does, at the phone page, an account without a phone. Otherwise every user could
+    // guess the passwords of administrators there.
+    let named = account_name(typed).ok().and_then(|name| book.account(&name));
+    let named = named.filter(|account| by.page == Page::Admin || book.phone_user(account).is_some());
+    let may_be_of_domain = has_domain && named.is_none();
+    let account = match (named, node.feature::<Accounts>()) {
+        (None, Ok(accounts)) => accounts.names.account(&book, typed, by.page).await,
+        _ => named.cloned(),
+    };
+    if may_be_of_domain && account.is_none() {
+        return Ok(None);
+    }
+    // All names of an account share one limit of wrong passwords.
+    let counted = account.as_ref().map_or(typed, |account| &account.name);
+    let hash = account.as_ref().map(|account| account.password.clone());
+    let check = slot.guesses.check_local(by, counted, hash, password.to_owned()).await;
+    Ok((check == PasswordCheck::Granted || !may_be_of_domain).then_some((check, account)))
+}

@@ -1,0 +1,212 @@
+//! The state of each user's phone, from the sessions of all nodes. Only changed sessions are read again.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::sync::Arc;
+
+use futures_util::FutureExt;
+use lyncpin_core::people::user_index::user_hash;
+use lyncpin_core::session::Session;
+use lyncpin_node::actor::record::PREFIX;
+use lyncpin_node::store::changes::{Changed, Changes};
+use lyncpin_node::store::{Records, part_of};
+use lyncpin_protocol::csta::LocalState;
+use parking_lot::{Mutex, RwLock};
+use serde::Deserialize;
+use serde::de::IgnoredAny;
+
+use super::view::PhoneState;
+
+/// The states of phones that have a session.
+#[derive(Default)]
+pub struct PhoneStates {
+    progress: Mutex<Progress>,
+    /// By [`user_hash`], and by a serial number, because a user can have several sessions.
+    states: RwLock<BTreeMap<(u64, u64), PhoneState>>,
+    /// The address of each of these whose phone rings.
+    ringing: RwLock<BTreeMap<(u64, u64), String>>,
+    /// The destination of each of these whose calls are forwarded.
+    forwardings: RwLock<BTreeMap<(u64, u64), String>>,
+}
+
+#[derive(Default)]
+struct Progress {
+    /// `None`: nothing was read yet.
+    changes: Option<Changes>,
+    /// By the key of the record.
+    sessions: HashMap<Arc<str>, Seen>,
+    count: u64,
+}
+
+struct Seen {
+    version: u64,
+    /// Its key in [`PhoneStates::states`].
+    entry: (u64, u64),
+}
+
+/// The members of a session that show the state of its phone.
+#[derive(Deserialize)]
+struct PhoneSummary {
+    appearance: UserSummary,
+    monitors: Vec<IgnoredAny>,
+    is_out_of_service: bool,
+    #[serde(default)]
+    is_do_not_disturb: bool,
+    #[serde(default)]
+    is_forwarded: bool,
+    forwarded_to: Option<String>,
+    #[serde(default)]
+    has_unread_settings: bool,
+    #[serde(default)]
+    is_unregistered: bool,
+    monitor_refusal: Option<IgnoredAny>,
+    calls: BTreeMap<String, CallSummary>,
+}
+
+#[derive(Deserialize)]
+struct UserSummary {
+    sip: String,
+}
+
+#[derive(Deserialize)]
+struct CallSummary {
+    local: LocalState,
+}
+
+impl PhoneSummary {
+    /// Also beside another call.
+    fn is_ringing(&self) -> bool {
+        matches!(self.state(), PhoneState::Ringing | PhoneState::InCall)
+            && self.calls.values().any(|call| call.local == LocalState::Alerting)
+    }
+
+    fn state(&self) -> PhoneState {
+        // Without a monitor, the phone system reports no calls.
+        if self.monitors.is_empty() || self.monitor_refusal.is_some() {
+            return PhoneState::Unknown;
+        }
+        if self.is_out_of_service {
+            return PhoneState::NotConnected;
+        }
+        let of_call = |call: &CallSummary| match call.local {
+            LocalState::Alerting => PhoneState::Ringing,
+            _ => PhoneState::InCall,
+        };
+        let without_calls = match self {
+            Self { is_do_not_disturb: true, .. } => PhoneState::DoNotDisturb,
+            Self { is_forwarded: true, .. } => PhoneState::Forwarded,
+            Self { is_unregistered: true, .. } => PhoneState::NotConnected,
+            Self { has_unread_settings: true, .. } => PhoneState::Unknown,
+            _ => PhoneState::Idle,
+        };
+        self.calls.values().map(of_call).max().unwrap_or(without_calls)
+    }
+}
+
+impl Progress {
+    /// The keys of the sessions that may have changed since the last call.
+    fn changed(&mut self, records: &Records) -> BTreeSet<Arc<str>> {
+        let mut keys = BTreeSet::new();
+        let mut is_complete = self.changes.is_some();
+        let changes = self.changes.get_or_insert_with(|| records.follow(PREFIX));
+        while let Some(Some(changed)) = changes.next().now_or_never() {
+            match changed {
+                Changed::Put(key) | Changed::Deleted(key) => _ = keys.insert(key),
+                Changed::All => is_complete = false,
+            }
+        }
+        if !is_complete {
+            keys.extend(self.sessions.keys().cloned());
+            keys.extend(records.store().scan(PREFIX).into_iter().map(|record| record.key));
+        }
+        keys
+    }
+}
+
+impl PhoneStates {
+    /// Call it on a thread that may block.
+    pub fn refresh(&self, records: &Records) {
+        let mut progress = self.progress.lock();
+        for key in progress.changed(records) {
+            let record = records.store().read(&key);
+            if record.as_ref().map(|record| record.version) == progress.sessions.get(&key).map(|seen| seen.version) {
+                continue;
+            }
+            progress.count += 1;
+            let present = record.and_then(|record| {
+                let phone = part_of::<Session, PhoneSummary>(&record).ok()?;
+                let entry = (user_hash(&phone.appearance.sip)?, progress.count);
+                Some((Seen { version: record.version, entry }, phone))
+            });
+            let mut states = self.states.write();
+            if let Some(former) = progress.sessions.remove(&key) {
+                states.remove(&former.entry);
+                self.ringing.write().remove(&former.entry);
+                self.forwardings.write().remove(&former.entry);
+            }
+            if let Some((seen, phone)) = present {
+                let state = phone.state();
+                if phone.is_ringing() {
+                    self.ringing.write().insert(seen.entry, phone.appearance.sip);
+                }
+                if let Some(destination) = phone.forwarded_to {
+                    self.forwardings.write().insert(seen.entry, destination);
+                }
+                states.insert(seen.entry, state);
+                progress.sessions.insert(key, seen);
+            }
+        }
+    }
+
+    /// Whether a call rings at a user's phone, also beside another one. `user`: from [`user_hash`].
+    pub fn is_ringing(&self, user: u64) -> bool {
+        self.ringing.read().range((user, 0)..=(user, u64::MAX)).next().is_some()
+    }
+
+    /// The addresses of those of these users whose phones ring. `users`: from [`user_hash`], sorted.
+    pub fn ringing_among(&self, users: &[u64]) -> BTreeSet<String> {
+        let ringing = self.ringing.read();
+        ringing.iter().filter(|((user, _), _)| users.binary_search(user).is_ok()).map(|(_, sip)| sip.clone()).collect()
+    }
+
+    /// Where a user's calls are forwarded, according to the session that has changed last. `user`: from [`user_hash`].
+    pub fn forwarding_of(&self, user: u64) -> Option<String> {
+        let forwardings = self.forwardings.read();
+        let (_, destination) = forwardings.range((user, 0)..=(user, u64::MAX)).next_back()?;
+        Some(destination.clone())
+    }
+
+    /// The state at the last refresh. `user`: from [`user_hash`].
+    pub fn state_of(&self, user: Option<u64>) -> PhoneState {
+        let busiest = |user| self.states.read().range((user, 0)..=(user, u64::MAX)).map(|(_, state)| *state).max();
+        user.and_then(busiest).unwrap_or_default()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_phone_is_as_busy_as_its_busiest_call() {
+        let state = |calls: &[&str], rest: &str| {
+            let calls: Vec<String> =
+                calls.iter().enumerate().map(|(n, local)| format!("\"{n}\":{{\"local\":\"{local}\"}}")).collect();
+            let json = format!("{{\"appearance\":{{\"sip\":\"sip:a@b\"}},\"calls\":{{{}}},{rest}}}", calls.join(","));
+            serde_json::from_str::<PhoneSummary>(&json).unwrap().state()
+        };
+        let well = "\"monitors\":[1],\"is_out_of_service\":false";
+        assert_eq!(state(&[], well), PhoneState::Idle);
+        assert_eq!(state(&["alerting"], well), PhoneState::Ringing);
+        assert_eq!(state(&["alerting", "hold"], well), PhoneState::InCall);
+        let undisturbed = format!("{well},\"is_do_not_disturb\":true");
+        assert_eq!(
+            (state(&[], &undisturbed), state(&["hold"], &undisturbed)),
+            (PhoneState::DoNotDisturb, PhoneState::InCall)
+        );
+        for doubt in ["\"has_unread_settings\":true", "\"monitor_refusal\":{}"] {
+            assert_eq!(state(&[], &format!("{well},{doubt}")), PhoneState::Unknown);
+        }
+        assert_eq!(state(&[], "\"monitors\":[],\"is_out_of_service\":false"), PhoneState::Unknown);
+        assert_eq!(state(&["connected"], "\"monitors\":[1],\"is_out_of_service\":true"), PhoneState::NotConnected);
+    }
+}
