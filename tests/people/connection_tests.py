@@ -22,6 +22,16 @@ from single_sign_on import PAGES, settings
 ISSUER = "http://127.0.0.1:4003"
 # "lyncpin:right"
 BASIC = "Basic bHluY3BpbjpyaWdodA=="
+# The purposes of the scripted provider's keys, and further members of its discovery document, by its fault.
+KEYS: dict[str, list[dict[str, object]]] = {
+    "keys for encryption": [{"use": "enc"}, {"alg": "RSA-OAEP"}, {"key_ops": ["encrypt"]}],
+    "both kinds": [{"use": "enc", "alg": "RSA-OAEP"}, {"use": "sig", "alg": "RS256"}],
+}
+OFFERS: dict[str, dict[str, list[str]]] = {
+    "no code": {"response_types_supported": ["id_token"]},
+    "no grant": {"grant_types_supported": ["implicit"]},
+    "both kinds": {"response_types_supported": ["id_token", "code"], "grant_types_supported": ["authorization_code"]},
+}
 
 
 def cause(site: Site, route: str, sections: dict[str, Any]) -> str:
@@ -58,7 +68,8 @@ class Scripted(BaseHTTPRequestHandler):
 
     def do_GET(self) -> None:
         if self.path == "/keys":
-            self.answer(200, {"keys": [{"kty": "RSA", "n": "AQAB", "e": "AQAB"}]})
+            keys = [{"kty": "RSA", "n": "AQAB", "e": "AQAB"} | purpose for purpose in KEYS.get(self.fault, [{}])]
+            self.answer(200, {"keys": keys})
         elif self.path.startswith("/auth"):
             refusal = f"{ADMIN}/?error=invalid_scope&error_description=No+such+scope"
             self.answer(302, {}, refusal if self.fault == "scope" else "/login?next=1")
@@ -68,7 +79,7 @@ class Scripted(BaseHTTPRequestHandler):
             document["id_token_signing_alg_values_supported"] = ["HS256" if self.fault == "algorithm" else "RS256"]
             if self.fault == "no basic":
                 document["token_endpoint_auth_methods_supported"] = ["client_secret_post"]
-            self.answer(200, document | {"issuer": ISSUER})
+            self.answer(200, document | OFFERS.get(self.fault, {}) | {"issuer": ISSUER})
 
     def do_POST(self) -> None:
         form = dict(parse_qsl(self.rfile.read(int(self.headers["content-length"])).decode()))
@@ -97,6 +108,10 @@ def scripted_provider_has_each_fault_named(site: Site) -> None:
                 ("any page", "right", "answer to a wrong code"),
                 ("scope", "right", "invalid_scope: No such scope"),
                 ("algorithm", "right", "not signed with RS256"),
+                ("keys for encryption", "right", "no key for signatures"),
+                ("no code", "right", "does not offer the code flow"),
+                ("no grant", "right", "does not offer the code flow"),
+                ("both kinds", "right", ""),
                 ("clock", "right", "s ahead of this node's"),
                 ("no basic", "wrong", "Wrong secret"),
                 ("no basic", "right", ""),

@@ -1,6 +1,7 @@
 """The front desk at a real Asterisk with a spare: it sees the callers of both servers, and fetches each one there."""
 
 import tempfile
+import time
 from collections.abc import Callable
 from functools import partial
 from pathlib import Path
@@ -17,6 +18,7 @@ from spare_site import (
     colleague,
     has,
     parked_callers,
+    problems,
     queued_callers,
 )
 from suite import chosen, run_cases
@@ -24,6 +26,8 @@ from suite import chosen, run_cases
 # The phone that is registered only at the primary.
 AT_PRIMARY = D
 HABITS = [Habit.UNREGISTERS if phone == AT_PRIMARY else Habit.AT_BOTH for phone in PHONES]
+# A node reads the queues once a second.
+READINGS_S = 3
 
 
 class Site(SpareOffice):
@@ -251,6 +255,31 @@ def lost_server(site: Site) -> None:
     hang_up()
 
 
+def graceful_stop(site: Site) -> None:
+    """The primary refuses to list its queue. Its callers stay until they hang up, and the queue is not missing."""
+    system = site.system
+    parked, parked_hangs_up = site.park(system.primary)
+    first, first_hangs_up = site.ring("600", system.primary)
+    site.desks_show("the first caller", queued_callers, first)
+    second, second_hangs_up = site.ring("600", system.primary)
+    site.desks_show("both callers", queued_callers, first, second)
+    system.wind_down_primary()
+    try:
+        until("the status names the server", lambda: "is shutting down" in str(problems(site)))
+        time.sleep(READINGS_S)
+        site.desks_show("both callers during the stop", queued_callers, first, second)
+        site.desks_show("the parked caller during the stop", parked_callers, parked)
+        assert all("is shutting down" in problem for problem in problems(site)), problems(site)
+        first_hangs_up()
+        site.desks_show("the caller who still waits", queued_callers, second)
+    finally:
+        system.abort_wind_down()
+    has("the status has no problem", partial(problems, site), [])
+    site.desks_show("that caller after the stop", queued_callers, second)
+    second_hangs_up()
+    parked_hangs_up()
+
+
 def two_links(site: Site) -> None:
     """Both links lead to the primary, and each caller has one row."""
     primary = site.system.primary
@@ -270,7 +299,7 @@ def two_links(site: Site) -> None:
 
 CASES: dict[str, Callable[[Site], None]] = {
     case.__name__: case
-    for case in (queue, parking, same_space, pickup, second_call, out_of_reach, agent, two_links, lost_server)
+    for case in (queue, parking, same_space, pickup, second_call, out_of_reach, agent, graceful_stop, two_links, lost_server)
 }
 
 

@@ -5,6 +5,7 @@ tests/run systems spare_settings [CASE]
 
 import sys
 import tempfile
+import time
 from collections.abc import Callable
 from functools import partial
 from pathlib import Path
@@ -13,10 +14,12 @@ from urllib.request import Request
 from office import Page, shows
 from phone_systems import PHONES, A, B, C, D, E, F
 from rig import DIRECT, NODES, TOKEN, Asterisk, until
-from spare_site import AsteriskWithSpare, Habit, SpareOffice, has
+from spare_site import AsteriskWithSpare, Habit, SpareOffice, has, problems
 from suite import run_cases
 
 FAMILIES = {"forwardImmediate": "CF", "forwardBusy": "CFB", "forwardNoAns": "CFU"}
+# A change is done when a server has had it for two seconds.
+DONE_AFTER_S = 4
 
 
 class Site(SpareOffice):
@@ -173,6 +176,38 @@ def missed_once(site: Site) -> None:
     site.all_have(f"DND {E}", "")
 
 
+def graceful_stop(site: Site) -> None:
+    """A server that stops gracefully refuses every action. It gets the changes when it serves again."""
+    system, primary = site.system, site.primary
+    for ending, to in [("abort", C), ("restart", None), ("stop", D)]:
+        hang_up = system.ring_through(primary, F, next(site.callers))
+        primary.picks_up(F)
+        system.wind_down_primary("restart" if ending == "restart" else "stop")
+        until("the status names the server", lambda: "is shutting down" in str(problems(site)))
+        until("the phones have moved", lambda: "1 at pbx" in site.services.command("ctl", "status").stdout)
+        site.forward(B, to)
+        site.page.do("do_not_disturb", is_on=bool(to))
+        site.all_have(f"CF {B}", to or "")
+        time.sleep(DONE_AFTER_S)
+        assert site.open_changes() == 2, ending
+
+        if ending == "abort":
+            system.abort_wind_down()
+        hang_up()
+        if ending == "restart":
+            system.until_primary_has_restarted()
+        elif ending == "stop":
+            system.until_primary_has_stopped()
+            system.start_primary()
+        site.until_whole()
+        site.all_have(f"CF {B}", to or "")
+        site.all_have(f"DND {A}", "YES" if to else "")
+        site.until_copied()
+    site.forward(B, None)
+    site.page.do("do_not_disturb", is_on=False)
+    site.until_copied()
+
+
 def one_node_cut_off(site: Site) -> None:
     """Whichever node has lost the spare, the other one copies."""
     for node, to in zip(NODES, (C, None), strict=True):
@@ -209,6 +244,7 @@ CASES: dict[str, Callable[[Site], None]] = {
         crash_and_return,
         last_second,
         missed_once,
+        graceful_stop,
         one_node_cut_off,
         own_dial_plan,
     )
