@@ -299,7 +299,18 @@ def two_links(site: Site) -> None:
 
 CASES: dict[str, Callable[[Site], None]] = {
     case.__name__: case
-    for case in (queue, parking, same_space, pickup, second_call, out_of_reach, agent, graceful_stop, two_links, lost_server)
+    for case in (
+        queue,
+        parking,
+        same_space,
+        pickup,
+        second_call,
+        out_of_reach,
+        agent,
+        graceful_stop,
+        two_links,
+        lost_server,
+    )
 }
 
 

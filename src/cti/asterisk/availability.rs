@@ -20,12 +20,17 @@ const STOPS_REMEDY: &str = "start it again after its last call has ended, or run
 /// After this uptime, Asterisk has checked each phone by itself. FreePBX's `qualify_frequency` is 60 s.
 const FIRST_CHECKS_MS: u64 = 900_000;
 
+/// Whether Asterisk has refused an action only because it stops. Such a response says nothing about the action's subject.
+pub fn is_refused_for_stop(response: &Block) -> bool {
+    response.get("Message") == SHUTTING_DOWN
+}
+
 impl AsteriskDriver {
     /// Each response shows whether Asterisk stops, because `core abort shutdown` causes no event.
     pub(super) fn follow_stop(&mut self, block: &Block, outputs: &mut Vec<Output>) {
         let was_stopping = self.monitors.is_server_stopping();
         match block.get("Event") {
-            "" if !block.get("Response").is_empty() && (block.get("Message") == SHUTTING_DOWN) != was_stopping => {
+            "" if !block.get("Response").is_empty() && is_refused_for_stop(block) != was_stopping => {
                 self.monitors.set_server_stopping(!was_stopping, outputs);
                 if was_stopping {
                     outputs.extend(self.dial_context.query());

@@ -11,6 +11,7 @@ use lyncpin_protocol::id::Timestamp;
 use md5::{Digest, Md5};
 
 use super::actions::{NO_MODULE, check_module};
+use super::availability::is_refused_for_stop;
 use super::block::{Action, Block};
 use super::channels::VARIABLES;
 use super::examination::Module;
@@ -84,6 +85,7 @@ impl Login {
                 Some(Output::Write(rights.chain(Action::new("BridgeList").written(BRIDGES)).chain(list).collect()))
             }
             LOGIN => Some(refused(block)),
+            STATUS if is_refused_for_stop(block) => Some(refused(block)),
             STATUS if !is_success => Some(self.finished()),
             LISTED => Some(self.finished()),
             MODULES_CHECKED => self.set_ready(),

@@ -56,6 +56,7 @@ use lyncpin_protocol::id::Timestamp;
 use tokio::sync::mpsc;
 
 use self::actions::read_on;
+use self::availability::is_refused_for_stop;
 use self::block::{Action, Block, BlockReader};
 use self::channel::{Kind, Stage};
 use self::channels::{Change, Channels};
@@ -213,6 +214,9 @@ impl AsteriskDriver {
             _ if id == login::CHALLENGE => {
                 outputs.push(login::answer_challenge(block, self.link.user().unwrap_or_default(), &self.password));
             }
+            // This refusal is no empty answer, so the last answer still applies.
+            _ if is_refused_for_stop(block)
+                && [DIAL_CONTEXT, REQUESTED_LIST, parking_lots::PARKING_LOTS, SURVEY].contains(&id) => {}
             _ if id == DIAL_CONTEXT => self.context_checked(block, now),
             _ if id == REQUESTED_LIST => self.list = self.list.take().and_then(|list| list.received(block)),
             _ if id == parking_lots::PARKING_LOTS => self.channels.parking_lots.received(block),

@@ -271,7 +271,7 @@ impl AsteriskDriver {
                 channel.presentation = presentation;
             }
             (SENT_NUMBER, Some(Channel { dial: Some(dial), .. })) => dial.presentation = presentation,
-            (DIALLED, Some(_)) => channels.set_dialled(id, block.get("Value")),
+            (DIALLED, Some(_)) if !is_error => channels.set_dialled(id, block.get("Value")),
             (HOLDER, Some(channel)) => channel.is_held |= block.get("Value") == "1",
             (APPLICATION, Some(_)) if is_row => channels.follow_application(id, block, now),
             _ => {}

@@ -57,14 +57,10 @@ pub fn offered(astdb: &AstDb) -> Features {
     Features::standard().without(&missing.join(" "))
 }
 
-/// An empty value deletes the key. Asterisk refuses that for a missing key.
+/// An empty value deletes the key. A missing key counts as deleted.
 fn store(family: &str, key: &str, value: &str) -> Step {
     let action = |name| Action::new(name).with("Family", family).with("Key", key);
-    if value.is_empty() {
-        Step::Try(vec![action("DBDel")])
-    } else {
-        Step::Send(vec![action("DBPut").with("Val", value)])
-    }
+    Step::Send(vec![if value.is_empty() { action("DBDel") } else { action("DBPut").with("Val", value) }])
 }
 
 impl Planner<'_> {

@@ -1,5 +1,7 @@
 //! A server that stops or has just started, and a phone that has left it.
 
+use lyncpin_config::AstDb;
+
 use super::*;
 
 const REFUSED_PING: &str = "Response: Error\nActionID: ping\nMessage: Asterisk is shutting down\n\n";
@@ -50,6 +52,33 @@ fn a_monitor_that_begins_during_a_stop_is_granted_and_ends_if_the_stop_is_aborte
     assert_eq!(service_changes(&outputs), [("1", false)]);
     let stopped = Output::Received(Received::Event(Event { xref: "1".into(), body: EventBody::MonitorStopped }));
     assert!(site.receive(PONG).contains(&stopped));
+}
+
+#[test]
+fn a_forwarding_is_not_off_if_the_stop_refuses_its_deletion() {
+    let mut site = Site::new(NOW);
+    site.driver.link.astdb = AstDb::freepbx();
+    site.refused_for_stop = Some("DBDel");
+    let forwarding_type = FORWARDING_TYPES[0].into();
+    let off = Service::SetForwarding { device: "5101".into(), forwarding_type, activate: false, to: None };
+    assert_eq!(site.request(1, &off), [answer(1, Outcome::Failed(Failure::resource_out_of_service()))]);
+}
+
+#[test]
+fn a_refusal_during_a_stop_is_no_list() {
+    let mut site = Site::new(NOW);
+    let (reply, mut rows) = mpsc::channel(1);
+    site.driver.list = Some(RequestedList::new(ListOf::Queues, reply));
+    site.driver.survey.begin(NOW);
+    site.now = NOW.after_ms(10_000);
+    site.refused_for_stop = Some("PJSIPShowEndpoints");
+    assert_eq!(site.receive(&REFUSED_PING.replace("ping", REQUESTED_LIST)), []);
+    assert!(site.take_commands().contains(&"PJSIPShowEndpoints".to_owned()));
+    assert_eq!(rows.try_recv(), Err(mpsc::error::TryRecvError::Empty));
+
+    let refusal = LoginRefusal::Application("Asterisk is shutting down".into());
+    let outputs = site.receive(&REFUSED_PING.replace("ping", login::STATUS));
+    assert_eq!(outputs, [Output::Received(Received::LoginRefused(refusal))]);
 }
 
 #[test]

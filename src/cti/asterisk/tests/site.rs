@@ -11,11 +11,14 @@ pub struct Site {
     pub values: BTreeMap<String, String>,
     /// Every action so far.
     pub actions: Vec<Block>,
+    /// The action with which a graceful stop begins.
+    pub refused_for_stop: Option<&'static str>,
 }
 
 impl Site {
     pub fn new(now: Timestamp) -> Self {
-        let mut site = Self { driver: driver(), now, values: BTreeMap::new(), actions: Vec::new() };
+        let mut site =
+            Self { driver: driver(), now, values: BTreeMap::new(), actions: Vec::new(), refused_for_stop: None };
         site.driver.link.read_names = false;
         for device in 5101..=5104 {
             site.set(&format!("PJSIP_ENDPOINT({device},context)"), "from-internal");
@@ -86,6 +89,9 @@ impl Site {
         let (id, variable) = (action.get("ActionID"), action.get("Variable"));
         let stored = self.values.iter().rev().find(|(stored, _)| variable.starts_with(*stored));
         let rest = match action.get("Action") {
+            name if self.refused_for_stop == Some(name) => {
+                return Some(format!("Response: Error\nActionID: {id}\nMessage: Asterisk is shutting down\n\n"));
+            }
             "Challenge" => "Challenge: 840415273\n".to_owned(),
             "Status" if id == login::STATUS => return None,
             "Getvar" if id.starts_with(watch::HOLDER) => return None,

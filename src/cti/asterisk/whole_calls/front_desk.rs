@@ -8,6 +8,7 @@ use lyncpin_protocol::id::Timestamp;
 
 use super::{COLLECT_MS, WholeCalls};
 use crate::Output;
+use crate::asterisk::availability::is_refused_for_stop;
 use crate::asterisk::block::{Action, Block};
 use crate::asterisk::channel::Channel;
 use crate::asterisk::channels::{Change, Channels};
@@ -27,6 +28,8 @@ pub(super) struct DeskReader {
     show_at: Option<Timestamp>,
     /// The lists that are being read.
     open: usize,
+    /// Asterisk has refused a list of this round, because it stops.
+    is_refused: bool,
     queues: Vec<Queue>,
     shown: Option<FrontDesk>,
     /// The queues of the settings that the last round lacked. `None`: no round has begun.
@@ -69,6 +72,14 @@ impl DeskReader {
         }
     }
 
+    /// Replaces a refused round by the last lists, without the callers who have hung up or have been answered.
+    fn keep_queues(&mut self, channels: &Channels) {
+        self.queues = self.shown.as_ref().map(|shown| shown.queues.clone()).unwrap_or_default();
+        for queue in &mut self.queues {
+            queue.callers.retain(|caller| channels.get(&caller.id).is_some_and(|channel| channel.bridge.is_none()));
+        }
+    }
+
     /// Call it between two rounds. Asterisk ignores the case of a queue's name.
     fn note_missing(&mut self, link: &Cti) {
         let is_missing = |name: &&String| self.queues.iter().all(|queue| !queue.name.eq_ignore_ascii_case(name));
@@ -104,7 +115,9 @@ impl WholeCalls {
         if self.desk.open > 0 {
             return;
         }
-        self.desk.note_missing(link);
+        if !std::mem::take(&mut self.desk.is_refused) {
+            self.desk.note_missing(link);
+        }
         self.desk.queues.clear();
         self.desk.open = link.queues.len();
         let query = |queue: &String| Output::Write(Action::new("QueueStatus").with("Queue", queue).written(FRONT_DESK));
@@ -135,9 +148,13 @@ impl WholeCalls {
                 }
             }
             "" if block.get("Response") != "Error" => {}
-            // The list is complete, or its module is not loaded.
+            // The list is complete, its module is not loaded, or Asterisk stops.
             _ => {
                 self.desk.open = self.desk.open.saturating_sub(1);
+                self.desk.is_refused |= is_refused_for_stop(block);
+                if self.desk.is_refused {
+                    self.desk.keep_queues(channels);
+                }
                 self.show_front_desk(channels);
             }
         }

@@ -9,6 +9,7 @@ use super::call_tracker::CallTracker;
 use super::{Member, WholeCalls};
 use crate::Output;
 use crate::asterisk::actions::read_on;
+use crate::asterisk::availability::is_refused_for_stop;
 use crate::asterisk::block::{Action, Block};
 use crate::asterisk::channel::{Channel, Presentation};
 use crate::asterisk::channels::Channels;
@@ -188,7 +189,9 @@ impl WholeCalls {
                 } else if let Some(group) = ring_group(block) {
                     tracker.set_ring_group(group);
                 }
-                number(block.get("Exten")).unwrap_or_default().clone_into(&mut tracker.extension);
+                if !is_refused_for_stop(block) {
+                    number(block.get("Exten")).unwrap_or_default().clone_into(&mut tracker.extension);
+                }
             }
             (LENT, Lending::Queried { open, answers }) => {
                 if let Some(next_query) = open.pop_front() {

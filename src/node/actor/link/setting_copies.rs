@@ -15,7 +15,7 @@ use actix::prelude::*;
 use futures_util::FutureExt;
 use lyncpin_core::link::{InvokeId, LinkState};
 use lyncpin_cti::SettingChange;
-use lyncpin_protocol::csta::{Outcome, Service};
+use lyncpin_protocol::csta::{Failure, Outcome, Service};
 use lyncpin_protocol::id::{SessionId, Timestamp};
 use tokio::sync::{oneshot, watch};
 use tokio::time::{sleep, timeout};
@@ -229,11 +229,11 @@ impl Copier<'_> {
         Some(())
     }
 
-    /// `None`: the server has not answered.
+    /// `None`: the server has not answered, or it stops gracefully and refuses everything.
     async fn request(&self, service: Service, open: &OpenChange) -> Option<Outcome> {
         let (reply, outcome) = oneshot::channel();
         let copy = OpenCopy { extension: open.change.extension.clone(), reply };
         self.link.try_send(CopierRequest { service, copy }).ok()?;
-        outcome.await.ok()
+        outcome.await.ok().filter(|outcome| *outcome != Outcome::Failed(Failure::resource_out_of_service()))
     }
 }
