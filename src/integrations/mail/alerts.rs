@@ -111,8 +111,13 @@ pub(super) fn start_due(mailer: &Mailer, ledger: &Ledger, outbox: &mut Outbox<Le
 pub(super) async fn note_outcome(mailer: &Mailer, ledger: &mut Ledger, letter: &Letter, outcome: Outcome) {
     let recipients = &mailer.settings().to;
     let alert = ledger.unsent(recipients, now_ms()).into_iter().find(|alert| alert.letter == *letter);
-    let (Some(alert), Outcome::Answered(refused)) = (alert, outcome) else { return };
+    let Some(alert) = alert else { return };
     let to = alert.waiting(recipients);
+    let refused = match outcome {
+        Outcome::NotTried | Outcome::Failed(_) => return,
+        Outcome::GivenUp => return ledger.note_answer(letter, &to, &[], recipients).await,
+        Outcome::Answered(refused) => refused,
+    };
     if refused.len() < to.len() {
         info!("an alert was sent by mail");
     }

@@ -11,7 +11,7 @@ use lyncpin_node::transport::OLD_CIPHER_SUITES;
 
 const REASON_CHARS_MAX: usize = 300;
 
-/// The mail was not sent. After `Unconfirmed`, `Unexpected` and `TestTimedOut` it may have been.
+/// The mail was not sent, unless [`Self::may_be_delivered`].
 #[derive(Debug, thiserror::Error)]
 pub(super) enum MailError {
     #[error(transparent)]
@@ -24,6 +24,10 @@ pub(super) enum MailError {
     Content(smtp::Error),
     #[error("the connection broke before the server confirmed the mail: {0}")]
     Unconfirmed(smtp::Error),
+    #[error("the server does not answer the end of the mail")]
+    ConfirmationTimedOut,
+    #[error("the server's reply to a mail is not UTF-8, so that mail may not have been accepted; it is not repeated")]
+    UnreadableReply,
     #[error("the server has given the unexpected reply {}", .0.code())]
     Unexpected(Response),
     #[error(transparent)]
@@ -73,6 +77,18 @@ impl MailError {
             Self::NeedsUtf8 | Self::Address(_) | Self::Message(_) => true,
             _ => false,
         }
+    }
+
+    /// Whether the server may have the whole mail, so that a repetition may deliver a further copy.
+    pub fn may_be_delivered(&self) -> bool {
+        matches!(
+            self,
+            Self::Unconfirmed(_)
+                | Self::ConfirmationTimedOut
+                | Self::UnreadableReply
+                | Self::Unexpected(_)
+                | Self::TestTimedOut(_)
+        )
     }
 
     /// The text for the status. The server chooses a part of it, so it is limited to one short line.

@@ -35,6 +35,8 @@ pub(super) enum Outcome {
     NotTried,
     /// For all recipients.
     Failed(MailError),
+    /// The server may have delivered it without a confirmation, and the outbox sends no further copy.
+    GivenUp,
     /// The server has accepted the mail for all recipients but these.
     Answered(Vec<Refused>),
 }

@@ -119,6 +119,9 @@ impl Mail {
         let (key, address) = mail;
         let error = match outcome {
             Outcome::NotTried => return,
+            Outcome::GivenUp => {
+                return self.change_message(key, &|message, _| remove_address(message, address, false)).await;
+            }
             Outcome::Failed(error) => error,
             Outcome::Answered(mut refused) => {
                 let Some((_, error)) = refused.pop() else {

@@ -1,7 +1,7 @@
 //! Decides when each waiting mail is sent. Every mail has its own connection and its own pause, so it delays no other one.
 //!
 //! ```text
-//!  new ──▶ running ──accepted──▶ removed by the caller
+//!  new ──▶ running ──accepted or given up──▶ removed by the caller
 //!           ▲   │ failed
 //!           │   ▼
 //!          postponed, until its pause ends or the server accepts any mail
@@ -15,7 +15,9 @@ use std::time::Duration;
 use lyncpin_cluster::backoff::Backoff;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
+use tracing::warn;
 
+use super::error::MailError;
 use super::letter::Letter;
 use super::mailer::{Mailer, Outcome, REJECTED_PAUSE};
 
@@ -24,6 +26,8 @@ const HEAD_START: Duration = Duration::from_secs(1);
 const RUNNING_MAX: usize = 100;
 /// The pause of a mail that was deferred with a 4xx reply, or not confirmed.
 const DEFERRED: Backoff = Backoff { first_ms: 5_000, ceiling_ms: 900_000 };
+/// The copies of a mail that may be delivered without a confirmation. Their pauses last about ten minutes together.
+const UNCONFIRMED_MAX: u32 = 8;
 
 /// `K` identifies a mail. Dropping it closes the connections.
 pub(super) struct Outbox<K> {
@@ -36,6 +40,8 @@ pub(super) struct Outbox<K> {
 
 struct Pause {
     failures: u32,
+    /// The failures after which the mail may have been delivered.
+    unconfirmed: u32,
     since: Instant,
     length: Duration,
 }
@@ -57,7 +63,7 @@ impl<K: Clone + Ord + Send + 'static> Outbox<K> {
         let failures_if_due = |key: &K| match self.postponed.get(key) {
             _ if self.running.contains_key(key) => None,
             None => Some(0),
-            Some(Pause { failures, since, length }) => {
+            Some(Pause { failures, since, length, .. }) => {
                 (since.elapsed() >= *length || self.mailer.has_accepted_since(*since)).then_some(*failures)
             }
         };
@@ -78,7 +84,7 @@ impl<K: Clone + Ord + Send + 'static> Outbox<K> {
                 biased;
                 Some(joined) = self.tasks.join_next() => match joined {
                     Ok((key, outcome)) => {
-                        self.end(&key, &outcome);
+                        let outcome = self.end(&key, outcome);
                         return Some((key, outcome));
                     }
                     Err(error) if error.is_panic() => resume_unwind(error.into_panic()),
@@ -95,16 +101,26 @@ impl<K: Clone + Ord + Send + 'static> Outbox<K> {
         }
     }
 
-    fn end(&mut self, key: &K, outcome: &Outcome) {
+    /// Postpones a mail that has failed, or gives it up.
+    fn end(&mut self, key: &K, outcome: Outcome) -> Outcome {
         self.running.remove(key);
-        let is_permanent = match outcome {
-            Outcome::NotTried => return,
-            Outcome::Answered(refused) if refused.is_empty() => return,
+        let may_be_delivered = matches!(&outcome, Outcome::Failed(error) if error.may_be_delivered());
+        let unconfirmed = self.postponed.get(key).map_or(0, |pause| pause.unconfirmed) + u32::from(may_be_delivered);
+        // Each further copy would get the same unreadable reply.
+        if unconfirmed >= UNCONFIRMED_MAX || matches!(outcome, Outcome::Failed(MailError::UnreadableReply)) {
+            warn!("the mail server has not confirmed a mail that it may have delivered; it is not sent again");
+            self.postponed.remove(key);
+            return Outcome::GivenUp;
+        }
+        let is_permanent = match &outcome {
+            Outcome::NotTried | Outcome::GivenUp => return outcome,
+            Outcome::Answered(refused) if refused.is_empty() => return outcome,
             Outcome::Answered(refused) => refused.iter().all(|(_, error)| error.is_permanent()),
             Outcome::Failed(error) => error.is_permanent(),
         };
         let failures = self.postponed.get(key).map_or(1, |pause| pause.failures.saturating_add(1));
         let length = if is_permanent { REJECTED_PAUSE } else { DEFERRED.delay(failures) };
-        self.postponed.insert(key.clone(), Pause { failures, since: Instant::now(), length });
+        self.postponed.insert(key.clone(), Pause { failures, unconfirmed, since: Instant::now(), length });
+        outcome
     }
 }

@@ -3,6 +3,7 @@
 use std::error::Error;
 use std::io;
 use std::net::{IpAddr, SocketAddr};
+use std::str::Utf8Error;
 use std::time::{Duration, UNIX_EPOCH};
 
 use lettre::address::AddressError;
@@ -202,9 +203,11 @@ impl Connection {
     async fn transfer(&mut self, bytes: &[u8]) -> Result<(), MailError> {
         let reply = within(REPLY_TIMEOUT, self.0.command(Data)).await?;
         expect(reply.map_err(|error| refusal(error, MailError::Content))?, Severity::PositiveIntermediate)?;
-        match within(CONFIRMATION_TIMEOUT, self.0.message(bytes)).await? {
+        match timeout(CONFIRMATION_TIMEOUT, self.0.message(bytes)).await.map_err(|_| MailError::ConfirmationTimedOut)? {
             Ok(reply) => expect(reply, Severity::PositiveCompletion),
             Err(error) if error.status().is_some() => Err(MailError::Content(error)),
+            // lettre drops such a reply together with its code.
+            Err(error) if error.source().is_some_and(<dyn Error>::is::<Utf8Error>) => Err(MailError::UnreadableReply),
             Err(error) => Err(MailError::Unconfirmed(error)),
         }
     }

@@ -165,6 +165,42 @@ async fn an_unconfirmed_mail_is_repeated_unchanged_after_the_others() {
 }
 
 #[tokio::test]
+async fn a_mail_that_is_never_confirmed_is_sent_eight_times() {
+    let (listener, server) = server().await;
+    let mut outbox = Outbox::new(mailer(server));
+    let mut given_up = Vec::new();
+    // A deferred mail is no copy.
+    for reply in [Some("451 Later")].into_iter().chain([None; 8]) {
+        assert_eq!(start(&mut outbox, &[BEN]), Some(BEN));
+        let mut peer = Peer::greeted(&listener).await;
+        peer.receive(&[(BEN, "250 OK")]).await;
+        if let Some(reply) = reply {
+            peer.write(reply).await;
+        }
+        drop(peer);
+        given_up.push(matches!(outbox.next(&[]).await, Some((_, Outcome::GivenUp))));
+        skip(3_600).await;
+    }
+    assert_eq!(given_up.iter().position(|is_given_up| *is_given_up), Some(8));
+}
+
+#[tokio::test]
+async fn an_alert_with_a_latin_1_reply_is_sent_once_and_the_status_names_the_reply() {
+    let (listener, server) = server().await;
+    let mailer = mailer(server);
+    let (mut ledger, mut outbox) = (Ledger::open(None), Outbox::new(mailer.clone()));
+    ledger.add(sender().test(now_ms()), Vec::new()).await;
+    start_due(&mailer, &ledger, &mut outbox);
+    let mut peer = Peer::greeted(&listener).await;
+    peer.receive(&[(BEN, "250 OK")]).await;
+    peer.0.write_all(b"250 f\xfcr Sie angenommen\r\n").await.unwrap();
+    let (letter, outcome) = outbox.next(&[]).await.unwrap();
+    note_outcome(&mailer, &mut ledger, &letter, outcome).await;
+    assert_eq!(ledger.unsent(&mailer.settings().to, now_ms()), []);
+    assert!(mailer.alert().unwrap().message.contains("is not UTF-8"));
+}
+
+#[tokio::test]
 async fn a_refused_sender_is_reported_and_an_accepted_test_ends_the_pause() {
     let (listener, server) = server().await;
     let mailer = mailer(server);
