@@ -32,11 +32,38 @@ pub(super) struct Discovery {
     /// The secret is sent in the form, because the provider offers no Basic authentication.
     wants_secret_in_form: bool,
     keys: Vec<Jwk>,
-    /// The provider has a key and an algorithm for ID tokens that [`id_token::verify`] accepts.
-    pub has_known_algorithm: bool,
+    /// Only the test uses it, because a provider may support more than it publishes.
+    pub lack: Option<Lack>,
     /// By how much the provider's clock is known to be ahead of this machine's.
     pub clock_ahead_s: Option<u64>,
     read_at: Instant,
+}
+
+/// What a sign-in needs, and the provider's documents do not offer.
+#[derive(Clone, Copy)]
+pub(super) enum Lack {
+    CodeFlow,
+    SigningKey,
+    /// A key and an algorithm for ID tokens that [`id_token::verify`] accepts.
+    Algorithm,
+}
+
+impl Lack {
+    fn find(document: &Value, keys: &Value) -> Option<Self> {
+        let offers_code_flow = permits(&document["response_types_supported"], "code")
+            && permits(&document["grant_types_supported"], "authorization_code");
+        let signing_keys = Vec::from_iter(keys.as_array().into_iter().flatten().filter(|key| may_sign(key)));
+        let has_known_key = signing_keys.iter().any(|key| key["kty"] == "RSA" || key["crv"] == "P-256");
+        let algorithms = &document["id_token_signing_alg_values_supported"];
+        let has_known_algorithm = ["RS256", "PS256", "ES256"].iter().any(|name| permits(algorithms, name));
+        if !offers_code_flow {
+            Some(Self::CodeFlow)
+        } else if signing_keys.is_empty() {
+            Some(Self::SigningKey)
+        } else {
+            (!has_known_key || !has_known_algorithm).then_some(Self::Algorithm)
+        }
+    }
 }
 
 pub(super) struct Client {
@@ -106,17 +133,13 @@ impl Client {
             return Err(malformed("list of keys"));
         }
         let methods = document["token_endpoint_auth_methods_supported"].as_array();
-        let is_known_key = |key: &Value| key["kty"] == "RSA" || key["crv"] == "P-256";
-        let is_known = |name: &Value| ["RS256", "PS256", "ES256"].iter().any(|known| name == known);
-        let algorithms = document["id_token_signing_alg_values_supported"].as_array();
         let discovery = Arc::new(Discovery {
             authorization: address("authorization_endpoint")?,
             token: address("token_endpoint")?,
             user_info: address("userinfo_endpoint").ok(),
             wants_secret_in_form: methods.is_some_and(|methods| methods.iter().all(|one| one != "client_secret_basic")),
             keys,
-            has_known_algorithm: listed["keys"].as_array().into_iter().flatten().any(is_known_key)
-                && algorithms.is_none_or(|names| names.iter().any(is_known)),
+            lack: Lack::find(&document, &listed["keys"]),
             // A cached document has an old date, so only a date in the future is certain.
             clock_ahead_s: ahead_s.and_then(|seconds| seconds.try_into().ok()),
             read_at: Instant::now(),
@@ -211,6 +234,17 @@ impl Client {
         }
         Ok(claims)
     }
+}
+
+/// Whether an optional list is missing, or has this item.
+fn permits(list: &Value, item: &str) -> bool {
+    list.as_array().is_none_or(|items| items.iter().any(|one| one == item))
+}
+
+/// Whether no member of a key limits it to encryption (RFC 7517 §4.2 to 4.4).
+fn may_sign(key: &Value) -> bool {
+    let encrypts = key["alg"].as_str().is_some_and(|name| name.starts_with("RSA") || name.starts_with("ECDH"));
+    key["use"] != "enc" && !encrypts && (permits(&key["key_ops"], "verify") || permits(&key["key_ops"], "sign"))
 }
 
 /// RFC 6749 §4.1.3, without the client's credentials.

@@ -28,6 +28,10 @@ pub enum SignOnError {
     PageRefused { page: String, reply: String },
     #[error("the provider refuses the request for a token ({reply})")]
     RequestRefused { reply: String },
+    #[error("the provider does not offer the code flow")]
+    NoCodeFlow,
+    #[error("the provider publishes no key for signatures, so no ID token can be verified")]
+    NoSigningKey,
     #[error("the provider's clock is {seconds} s ahead of this node's")]
     Clock { seconds: u64 },
     #[error("the provider refuses the code ({reply}); it may have expired or been used")]
@@ -82,6 +86,8 @@ impl SignOnError {
                 "register that address at the provider, and permit the client the code flow and its scopes"
             }
             Self::RequestRefused { .. } => "register the client as a web application with a secret and the code flow",
+            Self::NoCodeFlow => "switch the authorization code flow on at the provider",
+            Self::NoSigningKey => "give the provider a signing key for RS256, PS256 or ES256",
             Self::Algorithm => "let the provider sign ID tokens with one of these",
             Self::Clock { .. } => "let both machines get their time by NTP",
             Self::OtherIssuer { .. } => "enter the issuer exactly as the provider has it",

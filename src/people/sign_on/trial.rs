@@ -9,7 +9,7 @@ use lyncpin_node::entra::{self, encoded};
 use serde_json::Value;
 
 use super::Pending;
-use super::client::{Client, Discovery, FORM, code_form, described};
+use super::client::{Client, Discovery, FORM, Lack, code_form, described};
 use super::error::SignOnError;
 use super::id_token::CLOCK_SKEW_S;
 
@@ -24,8 +24,11 @@ pub async fn run(settings: &SignOn, pages: &[&str]) -> Result<Option<Trouble>, A
 
 async fn check(client: &Client, pending: &Pending, pages: &[&str]) -> Result<(), SignOnError> {
     let discovery = client.discover().await?;
-    if !discovery.has_known_algorithm {
-        return Err(SignOnError::Algorithm);
+    match discovery.lack {
+        Some(Lack::CodeFlow) => return Err(SignOnError::NoCodeFlow),
+        Some(Lack::SigningKey) => return Err(SignOnError::NoSigningKey),
+        Some(Lack::Algorithm) => return Err(SignOnError::Algorithm),
+        None => {}
     }
     if let Some(seconds) = discovery.clock_ahead_s.filter(|seconds| *seconds > CLOCK_SKEW_S) {
         return Err(SignOnError::Clock { seconds });
