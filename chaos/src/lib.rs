@@ -10,7 +10,7 @@
 //! | [`report`] | one HTML file about a run |
 //! | [`soak`] | repeats all of it for hours |
 //! | [`tally`] | adds up runs |
-//! | [`verdict`] | green, red, or invalid because the run did too little |
+//! | [`run_result`] | green, red, or invalid because the run did too little |
 
 #![cfg_attr(not(test), deny(clippy::unwrap_used))]
 

@@ -1,4 +1,4 @@
-//! The store of a single node: commands are applied at once, in memory.
+//! The store of a single node, or of one without the other voters: commands are applied at once, in memory.
 
 use std::sync::Arc;
 

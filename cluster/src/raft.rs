@@ -93,7 +93,7 @@ pub(crate) fn config(role: Role, timers: Timers) -> io::Result<Config> {
         enable_pre_vote: Some(true),
         // A restarted leader would campaign without a pre-vote, and so depose its successor.
         enable_leader_restore: Some(false),
-        // Takes effect only if `standings.rs` lets a reverted voter catch up.
+        // Takes effect only if `voter_states.rs` lets a reverted voter catch up.
         allow_log_reversion: Some(true),
         // The node itself takes snapshots and cuts the log, by size; see `node/housekeeping.rs`.
         snapshot_policy: SnapshotPolicy::Never,

@@ -64,8 +64,6 @@ impl Config {
     }
 }
 
-// Settings of the history on the admin page.
-
 choice! {
     /// The detail in which phone calls are stored.
     pub enum CallRecords {

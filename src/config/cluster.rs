@@ -88,8 +88,6 @@ impl Cluster {
     }
 }
 
-// Checks of the voters in `[cluster]`.
-
 pub(super) fn check(config: &Config, found: &mut Vec<Diagnostic>) {
     let Cluster { voter, tls, accept_manual_failover, without_quorum, .. } = &config.cluster;
     if voter.is_empty() {

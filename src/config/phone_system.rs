@@ -1,4 +1,4 @@
-//! The kinds of phone systems, as far as the configuration depends on them. Their drivers are in `src/cti`.
+//! The kinds of phone systems, and the system of each link and user. Their drivers are in `src/cti`.
 
 use crate::{Config, Cti};
 

@@ -259,8 +259,6 @@ impl Config {
     }
 }
 
-// `[backup]`: the backups that a node writes every night.
-
 settings! {
     /// A node writes a backup every night. docs/operate/backup.md describes how to restore one.
     pub struct Backup {

@@ -1,4 +1,4 @@
-//! `[sip]`: the listeners for Lync, and the limits of dialogs.
+//! `[sip]` and `[[profile]]`: the listeners for Lync, the limits of dialogs, and the kinds of clients.
 
 use std::net::IpAddr;
 use std::path::PathBuf;

@@ -1,4 +1,4 @@
-//! The interface of a driver: a codec that tracks its open requests and does no I/O.
+//! The interface of a driver: a codec that tracks its open requests and does no I/O. Its caller opens the stream.
 
 use std::future::Future;
 use std::io;

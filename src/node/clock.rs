@@ -1,4 +1,4 @@
-//! The time since 1970. Times in records are in the pair's time (`machine::pair_time`), timers are tokio's.
+//! The time since 1970. Times in records are in the pair's time (`failover::pair_time`), timers are tokio's.
 
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicI64, Ordering};

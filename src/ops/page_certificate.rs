@@ -246,8 +246,6 @@ impl PageCertificate {
     }
 }
 
-// `/api/v1/certificate` and `/api/v1/authority`.
-
 pub fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(install), Role::Administrator, Audit::DetailedChange("installed a certificate for the pages"));
     table.add(routes!(remove), Role::Administrator, Audit::Change("removed the certificate of the pages"));

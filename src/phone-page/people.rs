@@ -1,5 +1,5 @@
-//! Favourites and colleagues with their state. Each node makes the lists of its own pages from its copy of the store.
-//! While nothing changes, a page costs one look-up for each listed person, however many sessions there are.
+//! Favourites, named numbers, and colleagues with their state. Each node makes its own pages' lists from its copy of
+//! the store. While nothing changes, a page costs one look-up for each listed person, however many sessions there are.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Weak};

@@ -86,8 +86,6 @@ impl PhonePage {
     }
 }
 
-// Issues and revokes the tokens of programs. A person's token names its user, whose record has its hash.
-
 pub(crate) const PERSONAL_PREFIX: &str = "lyncpin-personal-";
 pub(crate) const SITE_PREFIX: &str = "lyncpin-site-";
 
@@ -180,8 +178,6 @@ pub(crate) async fn revoke(node: &dyn Backend, user: Option<String>, id: String)
     }
     Ok(Done::new(done))
 }
-
-// Tokens for programs, as the API receives and returns them.
 
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]

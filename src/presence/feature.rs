@@ -300,8 +300,6 @@ fn seconds(period_s: u32) -> Option<Duration> {
     (period_s > 0).then(|| Duration::from_secs(period_s.into()))
 }
 
-// The metrics of presence.
-
 pub const LIST: &[Metric] = &[
     Metric {
         name: "lyncpin_presence_people",

@@ -244,8 +244,6 @@ pub fn check_trunk_certificates(config: &Config) -> Result<(), StartError> {
     if config.trunk.is_on() { Engines::new(&settings(config), None).map(drop) } else { Ok(()) }
 }
 
-// Metrics of the trunk between Lync and the phone systems.
-
 pub const LIST: &[Metric] = &[
     Metric {
         name: "lyncpin_trunk_calls",

@@ -1,4 +1,4 @@
-//! The record of a call, and how the takeover and a lone node read it.
+//! The record of a call, the keys of its secrets, and how the takeover and a lone node read it.
 
 use std::borrow::Cow;
 

@@ -1,4 +1,4 @@
-//! The trunk's work that belongs to no call: probes, and reactions to changes in the cluster.
+//! The trunk's work that belongs to no call: probes, the peers' passwords, and reactions to changes in the cluster.
 
 use std::collections::BTreeMap;
 use std::future::pending;

@@ -49,7 +49,7 @@ pub struct Network {
 }
 
 impl Network {
-    /// Must run in separate namespaces (see `shell::in_a_world`). Everything is removed together with them.
+    /// Must run in separate namespaces (see `shell::in_namespaces`). Everything is removed together with them.
     pub fn start(voters: u32, seed: u64) -> Result<Self, LiveError> {
         // Files below /run/netns must not be visible outside.
         run("mkdir -p /run/netns")?;

@@ -7,8 +7,8 @@
 //! It is read only at open.
 //!
 //! One writer drains a queue: it writes everything queued as one batch, syncs once, then calls every callback
-//! in order. Entries are acknowledged only after that sync, and so are votes outside a [`reservation`]. After a failed
-//! sync, nothing is acknowledged any more.
+//! in order. Entries are acknowledged only after that sync, and so are votes outside the terms that [`vote`] reserves.
+//! After a failed sync, nothing is acknowledged any more.
 
 mod codec;
 pub mod disk;

@@ -1,4 +1,4 @@
-//! The single writer: one batch, one sync, then the callbacks in order.
+//! The single writer: one batch, one sync, then the callbacks in order. It tracks how much is durable.
 
 use std::collections::VecDeque;
 use std::io;

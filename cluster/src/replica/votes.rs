@@ -1,6 +1,6 @@
 //! A voter's answers to candidates, and the recovery of its vote at a start.
 //!
-//! A vote is granted from memory, below a ceiling on the disk (`log/reservation.rs`). After a crash the voter may always
+//! A vote is granted from memory, below a ceiling on the disk (`log/vote.rs`). After a crash the voter may always
 //! continue from that ceiling, but its higher term would depose a working leader. So it first asks *all* other nodes for
 //! their votes, and continues from the highest. That is as safe:
 //!

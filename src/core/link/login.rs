@@ -1,4 +1,4 @@
-//! Log-in: from a new connection to a link in service.
+//! Log-in: from a new connection to a link in service, and the pause after a refused password.
 
 use lyncpin_cluster::backoff::Backoff;
 use lyncpin_protocol::id::Timestamp;

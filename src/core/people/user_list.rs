@@ -1,4 +1,4 @@
-//! Users as their sources have them, before they are merged into one list.
+//! Users as their sources have them, and their merge into one list.
 
 use std::cmp::Ordering;
 use std::hash::{DefaultHasher, Hash, Hasher};

@@ -428,8 +428,6 @@ fn dialog_key(call_id: &str, tag: &str) -> String {
     format!("{call_id}\n{tag}")
 }
 
-// Inputs and effects of the router.
-
 /// The state of the node at the time of a step.
 pub trait View {
     fn now(&self) -> Timestamp;

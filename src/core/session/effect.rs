@@ -1,4 +1,4 @@
-//! Everything that a session can request from outside: a closed list.
+//! Everything that a session can request from outside: a closed list, with its services and their failures.
 
 use lyncpin_protocol::csta::{Failure, Service};
 use lyncpin_protocol::id::Timestamp;
@@ -153,8 +153,6 @@ impl Note {
         }
     }
 }
-
-// Service requests of a session to its link, and how they fail.
 
 /// Identifies a service that a session requests from its link; unique within the session. The record holds it
 /// while a client's service is open.

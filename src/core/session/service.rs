@@ -1,7 +1,7 @@
 //! Services of the client: answered by the session, or sent to the PBX, whose outcome is translated.
 //!
 //! Services for the PBX wait in order until the link is ready, and are refused after their deadline. If the answer to a
-//! command is lost, the command is not sent again: its INFO stays open while `settle` derives the result.
+//! command is lost, the command is not sent again: its INFO stays open while `resolve` derives the result.
 
 use lyncpin_protocol::csta::{
     ConnectionId, FORWARDING_TYPES, Failure, Features, MonitorObject, Outcome, Payload, Service,

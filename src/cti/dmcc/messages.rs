@@ -54,8 +54,6 @@ pub(super) fn switch_query(namespace: &str, register: Option<&str>, switch: &str
     })
 }
 
-// The additions of an AES to ECMA-323: exceptions, and the state of its links to the switches.
-
 /// Longest text of an exception that is passed on, in characters.
 const MESSAGE_CHARS_MAX: usize = 200;
 /// Only documents with one of these are parsed a second time.

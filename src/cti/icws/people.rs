@@ -1,4 +1,4 @@
-//! The statuses of all people in the accounts file, also of people whose phones are not monitored.
+//! The statuses of all people in the accounts file, also if their phones are not monitored, and the names of all users.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! Creates the token of a machine, and checks it in constant time or with its Argon2 hash.
+//! Creates a machine's token, and checks it in constant time or with its Argon2 hash. Also checks monitoring tokens.
 //!
 //! Each request reads the file, so a replaced token ends at once. While the file is unusable, no token is accepted.
 

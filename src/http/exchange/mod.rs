@@ -74,8 +74,6 @@ impl<S: Send + Sync, T: RequestBody> FromRequest<S> for JsonBody<T> {
     }
 }
 
-// Responses to commands, and error responses.
-
 /// The JSON body of an error.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Problem)]

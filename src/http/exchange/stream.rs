@@ -1,4 +1,4 @@
-//! Server-sent events (WHATWG HTML), and the responses when a limit of streams is reached.
+//! Server-sent events (WHATWG HTML), and the limits of streams.
 
 use std::collections::HashMap;
 use std::sync::Arc;

@@ -89,8 +89,6 @@ impl Mail {
     }
 }
 
-// `POST /api/v1/mail/test`.
-
 pub fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(test_mail), Role::Operator, Audit::Change("sent a test mail"));
 }

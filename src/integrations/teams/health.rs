@@ -138,8 +138,6 @@ impl Health {
     }
 }
 
-// The metrics of "In a call" in Microsoft Teams.
-
 pub const LIST: &[Metric] = &[
     Metric {
         name: "lyncpin_teams_requests_total",

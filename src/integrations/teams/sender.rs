@@ -1,4 +1,4 @@
-//! Carries out the decisions of [`Statuses`] while this node is the chosen one.
+//! Carries out the decisions of [`Statuses`] while this node is the chosen one, with its token and its records.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;

@@ -1,6 +1,6 @@
 //! Watches: sessions that follow the calls of phones without a client.
 //!
-//! `machine` decides which watches to start and end, and `scheduler` carries that out. The same task runs the call feed.
+//! `scheduler` decides which watches to start and end, and carries that out. The same task runs the call feed.
 
 mod scheduler;
 

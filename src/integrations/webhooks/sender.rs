@@ -208,8 +208,6 @@ impl<'a> Sender<'a> {
     }
 }
 
-// Which node sends, and what a node without receivers does.
-
 /// A seat for each node that has receivers.
 pub(super) const ROSTER: Roster<{ RecordType::WebhookSeat as u8 }> =
     Roster { prefix: RecordType::WebhookSeat.prefix() };

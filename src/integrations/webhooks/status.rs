@@ -1,4 +1,4 @@
-//! The record of a receiver. The sending node writes it, and every node shows it.
+//! The record of a receiver, and the metrics. The sending node writes the record, and every node shows it.
 
 use lyncpin_config::WebhookReceiver;
 use lyncpin_core::alert::{Alert, AlertKind};

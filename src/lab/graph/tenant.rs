@@ -1,4 +1,4 @@
-//! The people of a tenant, their presence sessions and Graph's quotas. Time is an argument, in milliseconds.
+//! A tenant's people, presence sessions and application, and Graph's quotas. Time is an argument, in milliseconds.
 
 use std::collections::{BTreeMap, VecDeque};
 

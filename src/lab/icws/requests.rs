@@ -1,4 +1,4 @@
-//! Log-in, sessions, stations, licences, subscriptions and statuses.
+//! Log-in, sessions, stations, licences, subscriptions, statuses and the list of users.
 
 use std::net::SocketAddr;
 use std::sync::Arc;

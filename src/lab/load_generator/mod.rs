@@ -331,8 +331,6 @@ impl LoadGenerator {
     }
 }
 
-// Requests and answers of the workload's control port: one JSON object per line.
-
 /// A command or a query on the control port.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(tag = "op", rename_all = "snake_case", deny_unknown_fields)]

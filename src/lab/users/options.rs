@@ -1,4 +1,4 @@
-//! The options of `lyncpin lab users`.
+//! The options of `lyncpin lab users`, and the accounts that they name.
 
 use std::io;
 use std::net::SocketAddr;

@@ -124,8 +124,6 @@ impl CheckDirectory {
     }
 }
 
-// The result of `check-directory`, for people and for programs.
-
 /// Users that are shown without `--all`, and accounts that are left out for the same reason.
 const ROWS_MAX: usize = 5;
 

@@ -128,8 +128,6 @@ impl Membership {
     }
 }
 
-// The child that starts the sessions which this node inherits.
-
 /// Handles the cluster's decisions about this node's sessions, and starts those it inherits. After a crash, the
 /// next start looks for decisions that were missed.
 pub(super) fn takeover_child(

@@ -7,7 +7,7 @@
 //!                                                     └──▶ a call-back, and earlier calls ──▶ phone page
 //! ```
 //!
-//! `machine::call_journal` and `machine::monitored_call` decide.
+//! `call_journal` and `monitored_call` in [`lyncpin_core::call_records`] decide.
 
 mod budget;
 mod call_backs;

@@ -170,8 +170,6 @@ impl Backups {
     }
 }
 
-// `GET /api/v1/backup` and `POST /api/v1/restore`.
-
 /// Limit for a file that is read in parts.
 const FILE_BYTES_MAX: u64 = 1024 * 1024 * 1024;
 

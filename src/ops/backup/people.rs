@@ -1,4 +1,4 @@
-//! Restores the person registry. It comes first, because accounts and records name its ids.
+//! Restores the person registry and its open questions. It comes first, because accounts and records name its ids.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

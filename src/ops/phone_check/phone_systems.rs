@@ -261,8 +261,6 @@ impl PhoneCheck {
     }
 }
 
-// The phone systems of a site, their services, extensions and queues, and the result of their test.
-
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
 pub struct PhoneSystemView {
     /// As in a user's entry. `None`: the default one.

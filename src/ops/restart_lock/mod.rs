@@ -239,8 +239,6 @@ pub async fn silent_machines(pair: &ClusterNode) -> Vec<String> {
     silent
 }
 
-// `/api/v1/turn`.
-
 pub fn declare(table: &mut RouteTable<AdminState>) {
     // Renewals would fill the history. They are in the audit log.
     table.add(routes!(take_turn), Role::Operator, Audit::None);

@@ -1,4 +1,4 @@
-//! The request of a new machine, the response, and the choice of its number.
+//! The request of a new machine, the response, the choice of its number, and the listener for it.
 
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;

@@ -5,9 +5,9 @@
 //! * `contacts` reads people for the phone book, and `dial_plan` the rules for numbers.
 //! * `columns` names the columns of all these tables, and `person`, `phone`, `status` and `dates` read their cells.
 //!   `vcard` reads cards.
-//! * `decoding` has the remedies for a list in another encoding than UTF-8.
+//! * This file has the remedies for a list in another encoding than UTF-8.
 //! * `records` and `table` parse separated text, and `workbook` converts Excel and LibreOffice files to it.
-//! * `skipped` takes out the rows that cannot be used, and `loss` decides when a much shorter list is held back.
+//! * `skipped` takes out the rows that cannot be used, and `watch` decides when a much shorter list is held back.
 //!
 //! [`lyncpin_core::people::user_index`] has the lookups, and `lyncpin_node::memory_limit` decides whether a list fits into memory.
 

@@ -1,4 +1,4 @@
-//! Reloads the user list when its file changes, without a restart.
+//! Reloads the user list when its file changes, without a restart. A list that loses most people is held back.
 
 use std::io;
 use std::path::Path;

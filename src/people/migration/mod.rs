@@ -3,8 +3,8 @@
 //! | module | version | has stored | conversion |
 //! |---|---|---|---|
 //! | [`call_backs`] | up to 0.6 | missed calls in a person's record and in the journals | one call-back for each |
-//! | [`register`] | 0.6 | a doubtful row as a new person, who is the former one's candidate | with the same key, the two become one |
-//! | [`questions`] | 0.7 | a doubtful row outside the list, and a closed page | the row applies, and the page opens |
+//! | [`registry`] | 0.6 | a doubtful row as a new person, the former one's candidate | with one key, they become one |
+//! | [`conflicts`] | 0.7 | a doubtful row outside the list, and a closed page | the row applies, and the page opens |
 //! | [`kept_calls`] | 0.7 | the calls during such a question | they follow their phone |
 //! | [`held_import`] | 0.7 | an import that is held back as a whole | the first answer imports it |
 //!

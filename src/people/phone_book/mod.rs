@@ -1,4 +1,4 @@
-//! The phone book, made from the list of users when it is needed.
+//! The phone book, made from the users, the contacts and the names at phone systems when it is needed.
 
 pub mod phone_states;
 pub(crate) mod routes;

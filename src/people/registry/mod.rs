@@ -5,10 +5,10 @@
 //! whether that person still has the address. It has a record only for a person with something to lose.
 //!
 //! `review` compares the registry with the sources: `listing` reads them, `yielding` and `following` call the one rule in
-//! [`crate::identity`], and `moves` changes the records. `imports`, `questions` and `undo` carry out an
+//! [`crate::identity`], and `moves` changes the records. `imports`, `conflicts` and `undo` carry out an
 //! administrator's requests. `binding` ties accounts of single sign-on to people. `access` shows and ends sign-ins
-//! and tokens, and `endings` ends them when their person may no longer have them. `lync_access` applies the list to Lync, `rights` finds the people whom the settings name, and `leavers`
-//! and `disputed_calls` apply the exceptions that answers have stored.
+//! and tokens, and `endings` ends them when their person may no longer have them. `lync_access` applies the list to
+//! Lync, and `rights` finds the people whom the settings name. `leavers` and `undo` apply the answers' exceptions.
 
 pub(crate) mod access;
 pub mod binding;

@@ -1,6 +1,6 @@
 //! Brings the registry up to date with the user list, and then the accounts and records that name its people.
 //!
-//! A *review* is one such update. The *register* stores which person holds each SIP address.
+//! A *review* is one such update. The *registry* stores which person holds each SIP address.
 //!
 //! Each step can be repeated, and both nodes may do it at once. Data that names no person belongs to the present holder
 //! of its address. Therefore it is given that holder's id before the holder leaves.

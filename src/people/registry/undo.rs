@@ -1,4 +1,5 @@
-//! Keeps for a week all that an answer has changed or removed, so that a wrong one can be undone.
+//! Keeps for a week all that an answer has changed or removed, so that a wrong one can be undone. The calls that an
+//! answer has moved are stored permanently.
 //!
 //! The person then has the former entries, accounts and tokens again, and the question is open. A person who has begun
 //! with the waiting rows ends.

@@ -237,8 +237,6 @@ impl ReloadError {
     }
 }
 
-// The metrics of the user list.
-
 pub const LIST: &[Metric] = &[
     Metric {
         name: "lyncpin_users",

@@ -1,8 +1,8 @@
-//! The user list that all nodes share, and the phone book that is made from it.
+//! The user list that all nodes share. [`crate::phone_book`] is made from it.
 //!
-//! Users come from administrators (`entered`), from `files` and from `active_directory`. `feature` runs the tasks that
-//! read these sources, `routes` serves the admin API, and `machine` compares an import with the manual users.
-//! `identity` decides whether two rows are one person. `entered_contacts` has the outside contacts of the admin page.
+//! Users come from administrators (`manual_users`), from `files` and from `active_directory`. `feature` runs the tasks
+//! that read these sources, `routes` serves the admin API, and `machine` compares an import with the manual users.
+//! `identity` decides whether two rows are one person. `contacts` has the outside contacts of the admin page.
 //!
 //! The records are in the store, under `site/users/`:
 //!

@@ -1,4 +1,4 @@
-//! Shows each person the call-backs of that person's teams. `machine::call_back` describes the record.
+//! Shows each person the call-backs of that person's teams. `call_records::call_back` describes the record.
 
 mod close;
 mod index;

@@ -1,4 +1,4 @@
-//! `categories`: published values of one person, with their versions.
+//! `categories` and `roamingData`: published values of one person, with their versions.
 
 use lyncpin_protocol::csta::tree::Element;
 use lyncpin_protocol::csta::writer::Writer;

@@ -112,8 +112,6 @@ impl EventBody {
     }
 }
 
-// The namespaces of ECMA-323's editions.
-
 /// An XML namespace as it stood on the root element; empty when there was none.
 pub type Namespace = Arc<str>;
 

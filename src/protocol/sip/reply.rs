@@ -60,8 +60,6 @@ fn take(field: &[u8], found: &mut Headers) {
     }
 }
 
-// The standard's reason phrases.
-
 /// The reason phrase of a status (RFC 3261 §21, RFC 3262, 3265, 3329, 4028, MS-SIPRE), or the name of its class.
 pub fn reason_of(status: u16) -> &'static str {
     match status {

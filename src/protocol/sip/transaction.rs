@@ -2,7 +2,7 @@
 //! responses, its CANCEL and its ACK are built.
 //!
 //! Sessions, calls and subscriptions each store their open transactions in their own form, and all use these rules.
-//! The timers need the time, so they are in `machine::transaction`.
+//! The timers need the time, so they are in `lyncpin_core::dialog::transaction`.
 
 use super::dialog::Request;
 use super::{Headers, Message};

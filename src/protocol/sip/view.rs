@@ -118,8 +118,6 @@ impl Headers {
     }
 }
 
-// Via (RFC 3261 §20.42).
-
 /// One Via value (RFC 3261 §20.42). Microsoft clients leave the branch out.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Via {

@@ -430,8 +430,6 @@ fn keep_last<T>(list: &mut Vec<T>, max: usize) {
     list.drain(..list.len().saturating_sub(max));
 }
 
-// How a call has ended. Recent calls, webhooks, event streams and the history have the same results.
-
 /// The final state of a call, at one phone or as a whole.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]

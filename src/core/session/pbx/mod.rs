@@ -614,8 +614,6 @@ impl Session {
     }
 }
 
-// Whether the session's calls are all calls of the phone. Only then may an answer deny that a call exists.
-
 /// How far the session's calls cover those of the phone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Coverage {

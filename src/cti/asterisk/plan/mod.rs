@@ -221,8 +221,6 @@ pub fn device_of(service: &Service) -> &str {
     }
 }
 
-// Clearing.
-
 impl<'a> Planner<'a> {
     /// The channels of a call at its device. It may ring at several contacts.
     fn channels_of(&self, call: &ConnectionId) -> impl Iterator<Item = &'a Channel> {

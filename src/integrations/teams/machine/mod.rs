@@ -291,8 +291,6 @@ impl Pace {
     }
 }
 
-// Requests to Graph and their outcomes, as values.
-
 /// The GUID of an account in Entra ID. It is a number, so it is safe in a path and in a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ObjectId(u128);

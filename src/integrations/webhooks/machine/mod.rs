@@ -126,8 +126,6 @@ impl Report {
     }
 }
 
-// The symmetric signature of Standard Webhooks.
-
 #[derive(Debug, thiserror::Error)]
 #[error("a signing secret is \"whsec_\" and 24 to 64 random bytes in base64")]
 pub struct MalformedSecret;

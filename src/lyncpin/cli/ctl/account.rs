@@ -106,8 +106,6 @@ fn body(value: &impl serde::Serialize) -> Vec<u8> {
     serde_json::to_vec(value).unwrap_or_default()
 }
 
-// `lyncpin ctl token`: the site's tokens for monitoring and for a CRM's server.
-
 const TOKENS_PATH: &str = "/api/v1/tokens";
 
 #[derive(Debug, Subcommand)]

@@ -49,8 +49,6 @@ pub(super) fn print_balancer(call: &Call, as_json: bool, out: &mut impl Write) -
     Ok(write!(out, "# The admin page: {address}\n{haproxy}")?)
 }
 
-// `lyncpin ctl certificate`: the certificate of both pages.
-
 const PATH: &str = "/api/v1/certificate";
 /// certbot names the folder of a new certificate in this variable.
 const CERTBOT_FOLDER: &str = "RENEWED_LINEAGE";

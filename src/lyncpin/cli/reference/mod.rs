@@ -59,8 +59,6 @@ fn metrics() -> Page {
     page
 }
 
-// A page of Markdown that is being written.
-
 struct Page {
     blocks: Vec<String>,
 }

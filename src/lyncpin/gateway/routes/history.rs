@@ -209,8 +209,6 @@ fn span_parameter() -> ObjectBuilder {
         .default(Some(serde_json::Value::from("day")))
 }
 
-// The history of all nodes, as the API returns it.
-
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct HistoryView {
     /// Newest first.

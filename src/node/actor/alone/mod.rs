@@ -1,4 +1,4 @@
-//! Moves a node between the replicated records and its own copy, as [`machine::alone`](lyncpin_core::failover::alone) decides.
+//! Moves a node between the replicated records and its own copy, as [`alone`](lyncpin_core::failover::alone) decides.
 //!
 //! A [`Node`] and its actors serve in one mode. To change the mode, the caller stops them and starts new ones:
 //!

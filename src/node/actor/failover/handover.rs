@@ -1,5 +1,5 @@
 //! Moves the sessions of a phone system that this node has lost to a node that reaches it.
-//! [`machine::handover`](lyncpin_core::failover::handover) decides, and a [`Switchover`] moves them.
+//! [`handover`](lyncpin_core::failover::handover) decides, and a [`Switchover`] moves them.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -2,7 +2,7 @@
 //!
 //! Each session uses the link to one server. If that link fails, the session gets no events, although another server could
 //! report its phone. So each link has a task that moves the link's sessions away.
-//! [`machine::handover`](lyncpin_core::failover::handover) decides when.
+//! [`handover`](lyncpin_core::failover::handover) decides when.
 //!
 //! A new monitor takes a request for each phone, and calls stay hidden until it is answered. So an existing monitor is preferred:
 //!
@@ -11,7 +11,7 @@
 //! | has a [`standby`](super::standby) monitor of the phone | moves to that node, and needs no request if the phone is idle |
 //! | has none | moves to another link of this node, and starts a monitor there |
 //!
-//! No other server shows the calls of a [`separate_server`], so its loss needs further steps.
+//! No other server shows the calls of a separate server, so its loss needs further steps.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

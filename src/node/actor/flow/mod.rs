@@ -101,8 +101,6 @@ pub async fn run_flow<S: AsyncRead + AsyncWrite + Unpin>(
     }
 }
 
-// Runs one SIP connection, accepted or opened by this node, until it closes.
-
 /// The kernel's time-out for a slow peer. The flow's own one usually comes first.
 const KERNEL_TIMEOUT: Duration = Duration::from_millis(WRITE_TIMEOUT_MS + 5_000);
 

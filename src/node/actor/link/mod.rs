@@ -1,6 +1,6 @@
 //! The actor of one CTI link: runs its connection and serves its sessions. It decides nothing by itself.
 //!
-//! [`machine::link`](lyncpin_core::link) decides what the link does, `phones` which
+//! [`lyncpin_core::link`] decides what the link does, `phones` which
 //! request comes next, `pace` when it is sent, and a [`Driver`] encodes and decodes the bytes.
 //! Start the actor on an arbiter or in a local set.
 //! Sessions bind to it with [`Bind`](crate::actor::messages::Bind). After a restart it has no sessions: its

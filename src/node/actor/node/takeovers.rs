@@ -1,4 +1,4 @@
-//! Requests to start the sessions that this node owns and no actor serves.
+//! Requests to start the sessions that this node owns and no actor serves, and the result of the last takeover.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -84,8 +84,6 @@ impl Takeovers {
         self.lost.lock()
     }
 }
-
-// The last takeover or switchover, and its effect on users.
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Takeover {

@@ -2,7 +2,7 @@
 //!
 //! The journals, the earlier calls and the call-backs count. If they exceed the budget, one node deletes the oldest calls
 //! of the phones with the longest lists, and the oldest closed call-backs. It never deletes a running call or an open
-//! call-back. [`plan`] decides, and this file commits the plan slowly enough for the witness's line.
+//! call-back. `plan` decides, and the node commits the plan slowly enough for the witness's line.
 
 #[cfg(test)]
 mod tests;

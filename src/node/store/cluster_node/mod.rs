@@ -423,8 +423,6 @@ fn tls_files(cluster: &Cluster) -> Option<[PathBuf; 3]> {
     Some([tls.cert.clone()?, tls.key.clone()?, tls.ca.clone()?])
 }
 
-// A backup of all records.
-
 impl ClusterNode {
     /// All records at one moment, in the format of a backup file.
     pub async fn backup(&self) -> Result<Vec<u8>, CommitError> {
@@ -467,8 +465,6 @@ impl LocalVoter for ClusterNode {
         self.0.clock.leave();
     }
 }
-
-// The members of the cluster, by their node numbers.
 
 impl ClusterNode {
     /// In the order of their numbers. A machine that replaces another one is listed from when it votes.

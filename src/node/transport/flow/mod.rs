@@ -1,7 +1,7 @@
 //! A flow: reads SIP messages from one connection and writes messages to it. Sessions, the trunk, presence and the
 //! client all use this loop.
 //!
-//! One task handles both directions, and an idle flow needs no buffers. If the peer reads slowly, `throttle` makes the
+//! One task handles both directions, and an idle flow needs no buffers. If the peer reads slowly, `queue` makes the
 //! flow read as slowly.
 
 mod queue;

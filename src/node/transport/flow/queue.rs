@@ -1,4 +1,4 @@
-//! The messages that wait for a flow's peer.
+//! The messages that wait for a flow's peer, and when the flow stops reading.
 
 use std::collections::VecDeque;
 use std::pin::Pin;

@@ -1,9 +1,9 @@
 //! The link's table of phones. It decides without I/O, and never in the order of a hash table.
 //!
 //! * A phone has one monitor, however many sessions subscribe to it. The monitor stops after the last one has left.
-//! * A phone is *followed* when it has a monitor and a snapshot. Events then keep its [`picture`] current.
+//! * A phone is *followed* when it has a monitor and a snapshot. Events then keep its [`cache`] current.
 //! * No monitor outlasts an interruption of the link. The subscriptions do, so the table follows their phones again.
-//! * A running monitor is trusted, unless a snapshot contradicts it. Only the [`audit`] checks a silent one.
+//! * A running monitor is trusted, unless a snapshot contradicts it. Only the probe in [`phone`] checks a silent one.
 //! * Every request that no user has sent waits in one [`queue`].
 //!
 //! After each call, the link carries out [`Phones::take_notices`]. It sends [`Phones::next_request`] at its own pace.

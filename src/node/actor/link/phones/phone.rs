@@ -25,7 +25,7 @@ pub enum Step {
     Start,
     Read(Part),
     Stop,
-    /// The two requests of the [`audit`](super::audit).
+    /// The two requests that probe a silent monitor.
     Probe,
     StopReplaced,
 }
