@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use crate::active_directory::ActiveDirectory;
 use crate::address::HepAddress;
 use crate::admin::Admin;
+use crate::backup::Backup;
 use crate::calls::{Calls, History};
 use crate::cluster::{Cluster, VoterRole};
 use crate::cti::Cti;
@@ -256,17 +257,5 @@ impl Config {
         }
         self.node.address_socket = folder.join(&self.node.address_socket);
         self.node.data_dir = folder.join(&self.node.data_dir);
-    }
-}
-
-settings! {
-    /// A node writes a backup every night. docs/operate/backup.md describes how to restore one.
-    pub struct Backup {
-        /// Folder for the files. Default: `backups` below `[node] data_dir`. Both nodes may use the same one.
-        folder: Option<PathBuf> = None;
-        /// Backups that this node keeps; 0: it writes none.
-        files_max: usize = 7, 0 to 366;
-        /// The hour at which it writes one, in UTC.
-        hour_utc: u32 = 2, 0 to 23;
     }
 }

@@ -1,7 +1,8 @@
 //! Watches: sessions that follow the calls of phones without a client.
 //!
-//! `scheduler` decides which watches to start and end, and carries that out. The same task runs the call feed.
+//! `machine` decides which watches to start and end, and `scheduler` carries that out. The same task runs the call feed.
 
+mod machine;
 mod scheduler;
 
 use std::sync::Arc;

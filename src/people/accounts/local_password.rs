@@ -1,4 +1,4 @@
-//! Decides whether a sign-in is meant for a local account or for Active Directory, and checks a local account's password.
+//! The passwords of local accounts: which are accepted, and whether a sign-in is meant for such an account or for Active Directory.
 //!
 //! Both pages have one field for the name, and a person may have both kinds of account. If a local password were sent to
 //! Active Directory, it would count towards a lock-out there, and the sign-in would fail while the domain is down. So local
@@ -10,14 +10,30 @@
 //! | the mail address of a local account's person | that account; if it is not accepted, then by Active Directory |
 //! | anything else | Active Directory; without one, it is refused like a wrong password |
 
-use lyncpin_http::ApiError;
 use lyncpin_http::auth::guesses::{Guesser, Page};
-use lyncpin_http::auth::password::PasswordCheck;
+use lyncpin_http::auth::password::{PasswordCheck, hash_of};
 use lyncpin_http::backend_slot::BackendSlot;
+use lyncpin_http::{ApiError, Failure};
+use lyncpin_node::runtime::spawn_blocking;
 
 use super::Accounts;
 use super::account_book::{Account, account_name};
+use super::phone_problem::{PhoneError, PhoneErrorCode};
 use super::records::SiteAccounts;
+
+const PASSWORD_CHARS_MIN: usize = 12;
+const PASSWORD_BYTES_MAX: usize = 1_024;
+
+/// Checks a new password, and returns its hash. It runs off the thread that answers health checks,
+/// because it is slow on purpose.
+pub async fn hashed(password: String) -> Result<String, PhoneError> {
+    if password.trim().chars().count() < PASSWORD_CHARS_MIN || password.len() > PASSWORD_BYTES_MAX {
+        let limits = format!("{PASSWORD_CHARS_MIN} characters, and at most {PASSWORD_BYTES_MAX} bytes");
+        return Err(PhoneErrorCode::WeakPassword.refused_with(&limits));
+    }
+    let hashing = spawn_blocking(move || hash_of(&password)).await;
+    hashing.ok().flatten().ok_or_else(|| ApiError::failed(Failure::NoRandomness).into())
+}
 
 /// Returns the result of the check, with the local account that the name means, if any. `None`: the caller must ask Active
 /// Directory.

@@ -230,7 +230,7 @@ impl People {
         self.prepare_change().await?;
         self.end_invitation(&address).await?;
         let phone = self.record_at(&address)?;
-        let of_admin_page = end_admin_sign_ins(&*self.accounts, self.is_own_sign_in(&address)?).await?;
+        let of_admin_page = end_admin_sign_ins(&self.accounts, self.is_own_sign_in(&address)?).await?;
         self.end_sign_ins_and_tokens(&[address], |_| true, Comeback::Expected).await?;
         let sign_ins = counted(phone.sign_ins(now_ms()).count() + of_admin_page, "sign-in");
         Ok(Done::new(format!("{sign_ins} and {} have ended", counted(phone.tokens.all.len(), "token"))))

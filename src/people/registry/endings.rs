@@ -108,7 +108,7 @@ impl People {
         };
         let denied: BTreeSet<&str> =
             book.sign_ins(now_ms()).filter(is_denied).map(|(one, _)| one.id.as_str()).collect();
-        end_admin_sign_ins(&*self.accounts, |sign_in| denied.contains(sign_in.id.as_str())).await?;
+        end_admin_sign_ins(&self.accounts, |sign_in| denied.contains(sign_in.id.as_str())).await?;
         Ok(())
     }
 

@@ -4,9 +4,7 @@ use axum::extract::{Path, State};
 use axum::{Extension, Json};
 use lyncpin_core::people::access::Role;
 use lyncpin_core::people::user_index::{address_of_record, user_hash};
-use lyncpin_http::Failure;
 use lyncpin_http::auth::identity::Identity;
-use lyncpin_http::auth::password::hash_of;
 use lyncpin_http::backend::{ApiError, Backend};
 use lyncpin_http::exchange::{JsonBody, RequestBody};
 use lyncpin_http::routes::audit::Audit;
@@ -15,22 +13,19 @@ use lyncpin_http::routes::state::{AdminState, Shared};
 use lyncpin_http::routes::table::RouteTable;
 use lyncpin_http::view::Done;
 use lyncpin_node::clock::now_ms;
-use lyncpin_node::runtime::spawn_blocking;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
 use crate::accounts::account_book::{Account, AccountBook, AccountRefusal, account_name};
+use crate::accounts::local_password::hashed;
 use crate::accounts::names::to_sip;
-use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode};
+use crate::accounts::phone_problem::PhoneError;
 use crate::accounts::profile_owners::{Release, release_local};
 use crate::accounts::records::SiteAccounts;
 use crate::registry::People;
 use crate::user_list::ListedEntry;
 use crate::user_list::feature::Users;
-
-const PASSWORD_CHARS_MIN: usize = 12;
-const PASSWORD_BYTES_MAX: usize = 1_024;
 
 pub(super) fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(list), Role::Administrator, Audit::None);
@@ -121,16 +116,6 @@ async fn unknown_user(state: &AdminState, user: Option<String>) -> Option<String
         return None;
     }
     Some(format!(". Warning: {user} is not in the user list, so the account has no phone. Correct or add that user"))
-}
-
-/// Off the thread that answers health checks, because it is slow on purpose.
-pub async fn hashed(password: String) -> Result<String, PhoneError> {
-    if password.trim().chars().count() < PASSWORD_CHARS_MIN || password.len() > PASSWORD_BYTES_MAX {
-        let limits = format!("{PASSWORD_CHARS_MIN} characters, and at most {PASSWORD_BYTES_MAX} bytes");
-        return Err(PhoneErrorCode::WeakPassword.refused_with(&limits));
-    }
-    let hashing = spawn_blocking(move || hash_of(&password)).await;
-    hashing.ok().flatten().ok_or_else(|| ApiError::failed(Failure::NoRandomness).into())
 }
 
 /// The accounts that may sign in, sorted by name.

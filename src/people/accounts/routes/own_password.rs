@@ -19,8 +19,8 @@ use serde::Deserialize;
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
-use super::accounts::hashed;
 use crate::accounts::account_book::{Account, AccountBook};
+use crate::accounts::local_password::hashed;
 use crate::accounts::phone_problem::{PhoneErrorCode, locked_out, phone_error_response};
 use crate::accounts::records::SiteAccounts;
 

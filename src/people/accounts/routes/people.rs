@@ -25,9 +25,10 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
-use super::accounts::{hashed, phone_user};
+use super::accounts::phone_user;
 use crate::accounts::Accounts;
 use crate::accounts::account_book::{Account, AccountBook, AccountRefusal, account_name};
+use crate::accounts::local_password::hashed;
 use crate::accounts::profile_owners::{Release, release_local};
 use crate::accounts::records::SiteAccounts;
 use crate::files::{complete_line, unused_address};

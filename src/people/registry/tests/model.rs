@@ -205,7 +205,7 @@ async fn random_histories_break_no_rule() {
     let mut failed = Vec::new();
     for seed in only.map_or(0..count, |seed| seed..seed + 1) {
         if let Some(report) = find_violation(&history::draw(seed)).await {
-            println!("{report}\nSEED={seed} cargo test -p lyncpin-site people::tests::model");
+            println!("{report}\nSEED={seed} cargo test -p lyncpin-people registry::tests::model");
             failed.push(seed);
         }
     }
