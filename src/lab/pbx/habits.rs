@@ -52,9 +52,7 @@ impl Habits {
         }
         text.into_bytes()
     }
-}
 
-impl Habits {
     /// Carries a service out as this phone system does.
     pub(super) fn apply(&self, model: &mut Model, service: &Service) -> Applied {
         if let Some(failure) = self.refusal(model, service) {

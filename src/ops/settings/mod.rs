@@ -88,9 +88,7 @@ impl Settings {
         let no_file = || ApiError::refused(SettingsRefusal::NoFile);
         self.process.as_deref().ok_or_else(no_file)
     }
-}
 
-impl Settings {
     pub async fn view(&self) -> Result<SettingsView, SettingsError> {
         let settings = self.node_settings()?;
         let in_use = settings.in_use();

@@ -118,9 +118,7 @@ impl Setup {
         let certificate = credentials.certify_voter(number, &request.public_key).map_err(ApiError::refused)?;
         Ok(Admission { number, certificate, others, shared, secrets })
     }
-}
 
-impl Setup {
     pub(crate) async fn create_token(&self, role: MachineRole, valid_for: Duration) -> Result<JoinTokenView, ApiError> {
         let authority = self.credentials()?.authority().map_err(ApiError::failed)?.certificate;
         let token = JoinToken::new(role, self.pair()?.own_address(), &authority).map_err(ApiError::failed)?;
