@@ -108,7 +108,7 @@ impl Gateways {
         if let Some(trunks) = &self.trunks {
             trunks.start(machine, &node, stop.clone());
         }
-        spawn_local(session::start::install(&node, vec![Executor::Local]).run(stop));
+        spawn_local(session::start::install_supervisor(&node, vec![Executor::Local]).run(stop));
         self.nodes.borrow_mut().insert(machine, node.clone());
         if mode == Mode::Alone {
             return std::future::pending().await;

@@ -539,7 +539,7 @@ impl State {
                 let applied = self.model.due(&due);
                 for later in applied.later {
                     let at = Instant::now() + Duration::from_millis(later.after_ms);
-                    agenda.add(at, Scheduled::Due(later.received));
+                    agenda.add(at, Scheduled::Due(later.due));
                 }
                 self.report(applied.events, agenda);
             }
@@ -609,7 +609,7 @@ impl State {
                 self.model.name_trunks(&mut applied.outcome);
                 for later in applied.later {
                     let at = Instant::now() + Duration::from_millis(later.after_ms);
-                    agenda.add(at, Scheduled::Due(later.received));
+                    agenda.add(at, Scheduled::Due(later.due));
                 }
                 (applied.outcome, applied.events)
             }
