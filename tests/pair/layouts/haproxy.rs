@@ -76,7 +76,7 @@ impl Haproxy {
             stream.write_all(format!("{line}\n").as_bytes())?;
             std::io::read_to_string(stream)
         };
-        send_request().unwrap_or_default()
+        request().unwrap_or_default()
     }
 }
 

@@ -70,7 +70,7 @@ fn a_session_repeats_a_commit_that_was_lost_with_the_leader() {
         let config = Arc::new(session_config(&Config::default(), Arc::new(users), Default::default(), 5060));
         let links = Links::new([("cm1".to_owned(), None)]).unwrap();
         let node = Arc::new(Node::new(config, Clock::start(), records, links, Arc::new(|_| Box::pin(pending()))));
-        start::install(&node, vec![Executor::Local]);
+        start::install_supervisor(&node, vec![Executor::Local]);
 
         let address = ([127, 0, 0, 1], 5060).into();
         let (near, far) = tokio::io::duplex(65_536);
