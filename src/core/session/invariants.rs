@@ -16,13 +16,13 @@ pub enum SessionViolation {
     OverLimit(&'static str),
     #[error("each open request has its own CSeq, and no response yet")]
     RequestTwice,
-    #[error("the record has each open command, its CSeq, and a `next_ask` above its id")]
+    #[error("the record has each open command, its CSeq, and a `next_request_id` above its id")]
     CommandNotRecorded,
     #[error("a command that is sent to the PBX is open, and has not been sent before")]
     CommandNotOpen,
     #[error("each service at the PBX has its own id")]
     IdTwice,
-    #[error("if the link is not ready, every open service is unsettled")]
+    #[error("if the link is not ready, every open service is unresolved")]
     AnswerAwaitedWithoutLink,
     #[error("the PBX has a monitor only while the link is ready and the client has a monitor")]
     StrayMonitor,
