@@ -256,7 +256,7 @@ impl Plan {
         }
     }
 
-    pub(crate) fn of(seed: u64, profile: Profile) -> Self {
+    pub fn of(seed: u64, profile: Profile) -> Self {
         if profile == Profile::Lease {
             return Self::within_a_lease(seed);
         }
