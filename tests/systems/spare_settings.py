@@ -179,6 +179,7 @@ def missed_once(site: Site) -> None:
 def graceful_stop(site: Site) -> None:
     """A server that stops gracefully refuses every action. It gets the changes when it serves again."""
     system, primary = site.system, site.primary
+    site.until_copied()
     for ending, to in [("abort", C), ("restart", None), ("stop", D)]:
         hang_up = system.ring_through(primary, F, next(site.callers))
         primary.picks_up(F)
@@ -189,7 +190,7 @@ def graceful_stop(site: Site) -> None:
         site.page.do("do_not_disturb", is_on=bool(to))
         site.all_have(f"CF {B}", to or "")
         time.sleep(DONE_AFTER_S)
-        assert site.open_changes() == 2, ending
+        assert site.open_changes() == 2, (ending, site.open_changes())
 
         if ending == "abort":
             system.abort_wind_down()
