@@ -108,6 +108,7 @@ def caller_gives_up_in_a_queue(office: Office) -> None:
     for phone in (B, C):
         office.ask(f"cli queue add member Local/{phone}@from-internal/n to 600")
         office.ask(f"cli queue pause member Local/{phone}@from-internal/n")
+    until("both nodes have read the members", lambda: all(office.is_agent(C, node) for node in NODES))
     office.ask("outside:0306000 dial 600")
     until("the customer waits in the queue", lambda: office.page_shows(B, "queues", is_logged_in=True)["callers"])
     office.hang_up("outside:0306000")

@@ -131,6 +131,11 @@ class Office(Asterisk):
         """What this person's phone page gets."""
         return accepted("GET" if body is None else "POST", f"{PAGE}/api/v1/phone{path}", body, self.tokens[phone])
 
+    def is_agent(self, phone: str, node: int) -> bool:
+        """Whether this node has read that the phone is a member of a queue."""
+        view = accepted("GET", f"http://127.0.0.1:808{node}/api/v1/phone/people", None, self.tokens[phone])
+        return any(queue["is_logged_in"] for queue in (view | view.get("front_desk", {})).get("queues", []))
+
     def page_shows(self, phone: str, place: str = "", **members: object) -> Any:
         """Waits for these values: in the page's own data, or in a row of `calls`, `recent`, `colleagues`, `parked` or `queues`."""
         found: list[Any] = []
