@@ -54,6 +54,10 @@ impl FencedStore for MemoryStore {
         self.0.read(key)
     }
 
+    fn claimant(&self, claim: &str) -> Option<Record> {
+        self.0.claimant(claim)
+    }
+
     fn was_removed(&self, key: &str) -> bool {
         self.0.was_removed(key)
     }

@@ -52,6 +52,8 @@ pub enum Mutant {
     AnswerBeforeCommit,
     /// At takeover, services that the PBX may have carried out are sent again.
     BlindRepeat,
+    /// At takeover, the results of a page's commands are missing from the record, so a copy is carried out again.
+    CommandIdForgotten,
     /// At takeover, the open services are missing from the record.
     AskedNotRecorded,
     /// The local CSeq starts again at takeover.

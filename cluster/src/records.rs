@@ -96,6 +96,12 @@ impl Records {
         self.machine().read(key).cloned()
     }
 
+    pub(crate) fn claimant(&self, claim: &str) -> Option<Record> {
+        let machine = self.machine();
+        let key = machine.holders(&claim.into()).next()?;
+        machine.read(key).cloned()
+    }
+
     /// Returns `command` in fewer bytes, with deltas.
     pub(crate) fn shortened(&self, command: Command) -> Command {
         match command {

@@ -38,6 +38,9 @@ pub trait FencedStore: Send + Sync {
     /// This node's copy of a record.
     fn read(&self, key: &str) -> Option<Record>;
 
+    /// This node's copy of a record that holds this claim. If several do, they have the same holder.
+    fn claimant(&self, claim: &str) -> Option<Record>;
+
     /// Whether this node has recently applied the removal of this key. A node that was offline may have missed it.
     fn was_removed(&self, key: &str) -> bool;
 

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use futures_util::future::join_all;
+use lyncpin_core::dialog::sign_in::STATION;
 use lyncpin_core::numbers::device::{DeviceId, is_same_device};
 use lyncpin_core::people::appearance::{is_phone_name, split_phone};
 use lyncpin_core::people::person_id::Address;
@@ -16,7 +17,7 @@ use lyncpin_node::actor::link::query::{query_about, request_over_link};
 use lyncpin_node::actor::record;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_people::accounts::phone_problem::{PhoneError, PhoneErrorCode};
-use lyncpin_protocol::csta::{CallInSnapshot, Features, LocalState, Outcome, Service};
+use lyncpin_protocol::csta::{CallInSnapshot, LocalState, Outcome, Service};
 use serde::Deserialize;
 
 use super::shared_phone;
@@ -112,7 +113,7 @@ impl PhonePage {
         let looking = spawn_blocking(move || {
             let mut rivals = Vec::new();
             for session in records.load_partial::<Session, Controlled>(record::PREFIX).flatten() {
-                if session.key.starts_with(record::WATCHES) {
+                if !session.claims.iter().any(|claim| claim.name.starts_with(STATION)) {
                     continue;
                 }
                 let other = &session.value.appearance;
@@ -162,18 +163,6 @@ impl PhonePage {
             Outcome::SnapshotDevice { calls, .. } => Listing::read(calls),
             _ => Listing::default(),
         })
-    }
-
-    /// `None`: all phones of its system have the same features, or the system does not answer now.
-    pub(super) async fn features_of(&self, phone: &Appearance) -> Option<Features> {
-        if !self.systems.get(&phone.system)?.has_features_by_phone() {
-            return None;
-        }
-        let line = Some(self.node.session_config.load().device_id(phone));
-        match query_about(&self.node, &self.threads, phone, Service::GetCstaFeatures { line }).await? {
-            Outcome::GetCstaFeatures { features } => Some(features),
-            _ => None,
-        }
     }
 }
 

@@ -1,16 +1,21 @@
-//! The content of a person's pages.
+//! Draws a person's phone from this node's copy of the records.
 
 use lyncpin_config::SideEffect;
 use lyncpin_core::call_records::call_journal::{CallFailure, PhoneCall};
-use lyncpin_core::numbers::device::is_address;
 use lyncpin_core::numbers::number::Source;
 use lyncpin_core::numbers::tel::Tel;
 use lyncpin_core::people::user_index::Appearance;
 use lyncpin_core::people::user_profile::UserProfile;
-use lyncpin_node::client::{Call, Phase};
+use lyncpin_core::session::Session;
+use lyncpin_core::session::shown::{BUSY, FailedCall, IMMEDIATE, NO_ANSWER, Phase, ShownCall};
+use lyncpin_people::accounts::phone_problem::{PhoneError, PhoneErrorCode};
 
 use crate::PhonePage;
-use crate::view::{FailedCallView, PhoneCallState, PhoneCallView, PhoneView};
+use crate::own_session::is_usable;
+use crate::view::{FailedCallView, PhoneCallState, PhoneCallView, PhoneStatus, PhoneView};
+
+/// A failed call is shown for this long, because it may end at once.
+const FAILURE_SHOWN_MS: u64 = 10_000;
 
 /// The commands of the page, each with the service that it needs.
 const COMMANDS: [(&str, &str); 15] = [
@@ -31,70 +36,109 @@ const COMMANDS: [(&str, &str); 15] = [
     ("reconnect", "reconnectCall"),
 ];
 
-pub(super) fn commands(can: impl Fn(&str) -> bool) -> Vec<String> {
-    COMMANDS.iter().filter(|(_, leaf)| can(leaf)).map(|(name, _)| (*name).to_owned()).collect()
-}
-
-/// The number of the other party. Empty: not known.
-fn other_party(call: &Call) -> &str {
-    if let Some(party) = call.parties.iter().find(|party| is_address(party.device.as_str())) {
-        return party.device.as_str();
-    }
-    // A transfer outdates the calling and the called device, until the next event names them.
-    let last = call.events.iter().rfind(|event| ["TransferedEvent", "EstablishedEvent"].contains(*event));
-    if last == Some(&"TransferedEvent") {
-        return "";
-    }
-    let named = if call.is_outgoing { &call.called } else { &call.calling };
-    named.as_device().filter(|named| is_address(named)).unwrap_or_default()
-}
-
 /// Whether this entry of a journal is about the call with this id. Only whole calls have legs.
 pub(super) fn is_entry_of(entry: &PhoneCall, id: &str) -> bool {
     entry.leg == id || (entry.leg.is_empty() && entry.has_client_id(id))
 }
 
 impl PhonePage {
-    /// The part of the view that needs no session.
-    pub(super) fn stored_view(&self, user: &str, record: &UserProfile) -> PhoneView {
-        let (recent, missed) = self.recent_view(user, record);
-        PhoneView {
+    pub(super) fn draw(&self, user: &str) -> PhoneView {
+        let record = self.record(user);
+        let (recent, missed) = self.recent_view(user, &record);
+        let recent_list = self.node.call_feed.list().keyword().to_owned();
+        let mut view = PhoneView {
             user: user.to_owned(),
             name: self.name_of(user),
             missed,
             recent,
-            recent_list: self.node.call_feed.list().keyword().to_owned(),
+            recent_list,
             ..PhoneView::default()
+        };
+        let (status, problem) = match self.own_phone(user) {
+            Ok(phone) => self.draw_phone(&phone, &record, &mut view),
+            Err((status, problem)) => (status, problem.map(PhoneErrorCode::failed)),
+        };
+        let problem_code = problem.as_ref().and_then(|problem| problem.code);
+        PhoneView { status, problem: problem.as_ref().map(ToString::to_string), problem_code, ..view }
+    }
+
+    fn draw_phone(
+        &self,
+        phone: &Appearance,
+        record: &UserProfile,
+        view: &mut PhoneView,
+    ) -> (PhoneStatus, Option<PhoneError>) {
+        let config = self.node.session_config.load();
+        let session = self.session_to_show(phone).map(|session| session.filter(is_usable));
+        let can = |leaf: &str| session.iter().flatten().any(|session| session.offers(&config, leaf));
+        view.can = COMMANDS.iter().filter(|(_, leaf)| can(leaf)).map(|(name, _)| (*name).to_owned()).collect();
+        view.can.extend(self.commands_of_system(phone, can));
+        view.line.clone_from(&phone.line);
+        view.device = phone.without_phone().device;
+        let session = match session {
+            Ok(Some(session)) => session,
+            Ok(None) => return (PhoneStatus::Connecting, None),
+            Err(problem) => return (PhoneStatus::Refused, Some(problem)),
+        };
+
+        self.draw_session(&session, record, view);
+        if self.forbids_redirect(phone, view) {
+            view.can.retain(|command| command != "deflect");
         }
+        if !session.is_out_of_service && !session.is_unregistered {
+            return (PhoneStatus::Ready, None);
+        }
+        let has_link = self.node.links.of_system(&phone.system).any(|link| link.is_up());
+        (PhoneStatus::OutOfService, (!has_link).then(|| PhoneErrorCode::SystemUnreachable.failed()))
+    }
+
+    fn draw_session(&self, session: &Session, record: &UserProfile, view: &mut PhoneView) {
+        let Some(control) = &session.control else { return };
+        view.calls = session.shown_calls().into_iter().map(|call| self.call_view(&view.user, call)).collect();
+        self.add_call_facts(&view.user, record, &mut view.calls);
+        [view.forwarded_to, view.forwarded_if_busy, view.forwarded_if_no_answer] =
+            [IMMEDIATE, BUSY, NO_ANSWER].map(|types| session.forwarding(types).map(str::to_owned));
+        view.is_do_not_disturb = session.is_do_not_disturb;
+        view.has_voicemail = control.has_voicemail;
+        let failed = control.failed.clone().filter(|call| self.node.clock.now().ms_from(call.at) < FAILURE_SHOWN_MS);
+        view.failed = failed.map(|FailedCall { id, party, typed, cause, .. }| FailedCallView {
+            id,
+            name: self.name_of_party(&view.user, &party, typed.as_deref()),
+            number: typed.unwrap_or(party),
+            reason: CallFailure::from_cause(&cause),
+        });
     }
 
     /// `typed`: the number, if the call was placed here.
-    pub(super) fn call_view(&self, user: &str, call: &Call, typed: Option<String>, since_ms: u64) -> PhoneCallView {
-        let (number, name) = match (other_party(call), typed) {
+    fn name_of_party(&self, user: &str, party: &str, typed: Option<&str>) -> String {
+        match (party, typed) {
             ("", Some(typed)) => {
-                (typed.clone(), self.name_of(&self.shown_number(user, &typed, Source::Program).unwrap_or(typed)))
+                self.name_of(self.shown_number(user, typed, Source::Program).as_deref().unwrap_or(typed))
             }
-            (number, _) => (number.to_owned(), self.name_of(number)),
-        };
+            _ => self.name_of(party),
+        }
+    }
+
+    fn call_view(&self, user: &str, call: ShownCall) -> PhoneCallView {
+        let name = self.name_of_party(user, &call.party, call.typed.as_deref());
         PhoneCallView {
-            id: call.id.clone(),
-            state: state(call),
+            id: call.id,
+            state: state(call.phase),
             is_outgoing: call.is_outgoing,
-            crm_url: self.crm_link(user, other_party(call), &name),
+            crm_url: self.crm_link(user, &call.party, &name),
             name,
-            number,
-            others: call.parties.len(),
-            since_ms,
-            held_since_ms: None,
-            failure: (call.phase() == Phase::Failed)
-                .then(|| CallFailure::from_cause(call.failed.as_deref().unwrap_or_default())),
-            consults_for: None,
+            number: call.typed.filter(|_| call.party.is_empty()).unwrap_or(call.party),
+            others: call.others,
+            since_ms: call.began.0,
+            held_since_ms: call.held_at.map(|at| at.0),
+            failure: (call.phase == Phase::Failed).then(|| CallFailure::from_cause(&call.failure.unwrap_or_default())),
+            consults_for: call.consults_for,
             route: None,
         }
     }
 
-    /// Adds what the events of a monitor lack: the consultations, and what the journal has about each call.
-    pub(super) fn add_call_facts(&self, user: &str, record: &UserProfile, calls: &mut [PhoneCallView]) {
+    /// Adds what the person's record and the journal have about each call.
+    fn add_call_facts(&self, user: &str, record: &UserProfile, calls: &mut [PhoneCallView]) {
         if calls.is_empty() {
             return;
         }
@@ -104,7 +148,7 @@ impl PhonePage {
             let mut consultations = record.consultations.iter();
             let consultation =
                 consultations.find(|one| one.id == call.id && call.is_outgoing && ids.contains(&one.held));
-            call.consults_for = consultation.map(|one| one.held.clone());
+            call.consults_for = call.consults_for.take().or(consultation.map(|one| one.held.clone()));
             if let Some(name) = record.contacts.get(&call.number) {
                 call.name.clone_from(name);
             }
@@ -119,7 +163,7 @@ impl PhonePage {
     }
 
     /// Whether a queue rings this phone directly, and the site does not let a client take a caller from its queue.
-    pub(super) fn forbids_redirect(&self, phone: &Appearance, view: &PhoneView) -> bool {
+    fn forbids_redirect(&self, phone: &Appearance, view: &PhoneView) -> bool {
         let mut ringing = view.calls.iter().filter(|call| call.state == PhoneCallState::Incoming);
         let is_rung_by_queue = ringing.any(|call| {
             let in_journal = self.node.call_feed.open_of(&view.user);
@@ -128,30 +172,18 @@ impl PhonePage {
         is_rung_by_queue && self.link_of(phone).is_some_and(|link| !link.side_effects.contains(&SideEffect::Redirect))
     }
 
-    pub(super) fn failed_view(&self, user: &str, call: &Call, typed: Option<String>) -> FailedCallView {
-        let PhoneCallView { id, number, name, .. } = self.call_view(user, call, typed.clone(), 0);
-        FailedCallView {
-            id,
-            number: typed.unwrap_or(number),
-            name,
-            reason: CallFailure::from_cause(call.failed.as_deref().unwrap_or_default()),
-        }
-    }
-
     pub(super) fn crm_link(&self, user: &str, number: &str, name: &str) -> Option<String> {
         let user = user.trim_start_matches("sip:").to_lowercase();
         Some(self.crm_url.as_ref()?.filled(&Tel::parse(number).ok()?.number, name, &user))
     }
 }
 
-fn state(call: &Call) -> PhoneCallState {
-    match call.phase() {
-        // The other party has parked the call, or passed it to a queue. That looks like its hold.
-        Phase::Queued if call.events.contains(&"EstablishedEvent") => PhoneCallState::Talking,
-        Phase::Alerting => PhoneCallState::Incoming,
-        Phase::Initiated | Phase::Dialling | Phase::Queued => PhoneCallState::Dialling,
+fn state(phase: Phase) -> PhoneCallState {
+    match phase {
+        Phase::Incoming => PhoneCallState::Incoming,
+        Phase::Dialling => PhoneCallState::Dialling,
         Phase::Ringing => PhoneCallState::Ringing,
-        Phase::Talking | Phase::Alone => PhoneCallState::Talking,
+        Phase::Talking => PhoneCallState::Talking,
         Phase::Held => PhoneCallState::Held,
         Phase::Failed => PhoneCallState::Failed,
     }

@@ -3,30 +3,34 @@
 //! ```text
 //!           stored on a quorum               dial; store the result
 //!  unused ────────────────────▶ begun ────────────────────────────▶ settled ──── after a day ────▶ unused
-//!                       a copy gets "maybe dialled"          a copy gets the result
+//!                       a copy waits for the result          a copy gets the result
 //! ```
 //!
 //! A node that serves alone cannot write these records, so it does not dial with a key: the other node may do so.
 
 use std::time::Duration;
 
+use lyncpin_core::numbers::number::Source;
 use lyncpin_core::numbers::written_number::Pin;
+use lyncpin_core::session::Session;
+use lyncpin_core::session::command::{CommandId, CommandResult};
+use lyncpin_core::session::shown::Phase;
 use lyncpin_http::ApiError;
 use lyncpin_node::actor::user_profile;
-use lyncpin_node::client::{CallView, Phase, RccUser};
+use lyncpin_node::actor::watches::control::ControlledPhone;
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_node::store::RecordBody;
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_people::accounts::phone_problem::{PhoneError, PhoneErrorCode};
+use lyncpin_protocol::csta::Service;
 use lyncpin_protocol::id::Timestamp;
 use lyncpin_protocol::sip::transaction::fingerprint;
 use serde::{Deserialize, Serialize};
 use tokio::time::sleep;
 use tracing::warn;
 
-use crate::client::PhoneClient;
-use crate::commands::{DialKey, PhoneCommandError, checked};
+use crate::commands::{Attempt, DialKey, PhoneCommandError, SEND_TIMEOUT_MS, checked};
 use crate::view::PhoneCommand;
 use crate::{PhonePage, edit};
 
@@ -34,6 +38,7 @@ pub const PREFIX: &str = RecordType::DialKeys.prefix();
 const KEPT_MS: u64 = 24 * 3_600_000;
 /// Keys of one person. Further ones are refused, because a key that is dropped early could dial twice.
 const KEYS_MAX: usize = 500;
+const RESULT_POLL: Duration = Duration::from_millis(50);
 
 /// The keys of one person, oldest first.
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -88,34 +93,36 @@ impl UsedKeys {
 }
 
 impl PhonePage {
-    /// `id`: that of the order, which stands in for a missing key while the nodes repeat it.
     pub(super) async fn dial(
         &self,
-        client: &PhoneClient,
+        attempt: Attempt<'_>,
         number: &str,
         key: Option<DialKey>,
-        id: Option<&str>,
-        deadline: Timestamp,
     ) -> Result<Option<String>, PhoneCommandError> {
         let command = PhoneCommand::Call { number: checked(number)?.to_owned() };
-        let record = format!("{PREFIX}{:016x}", fingerprint(user_profile::key(&client.user).as_bytes()));
-        // A copy that arrives meanwhile waits for the result.
-        let _guard = client.dialling.lock().await;
-        let stored = |key| self.node.records.load::<UsedKeys>(&record).ok()??.value.result_of(key, now_ms());
-        if let Some(result) = key.and_then(stored) {
-            return Ok(result?);
+        let record = format!("{PREFIX}{:016x}", fingerprint(user_profile::key(attempt.user).as_bytes()));
+        // The key takes the place of the command's id.
+        let id = key.map_or_else(|| attempt.id.to_owned(), |key| format!("key/{:016x}", key.id));
+        let attempt = Attempt { id: &id, ..attempt };
+        if let Some(key) = key
+            && let Some(result) = self.earlier_result(attempt, &record, key).await
+        {
+            return result;
         }
-        if let Err((_, problem)) = self.own_phone(&client.user) {
+        if let Err((_, problem)) = self.own_phone(attempt.user) {
             return Err(problem.unwrap_or(PhoneErrorCode::PhoneNotChosen).refused().into());
         }
-        client.lend_to_program();
-        let Some(key) = key else { return self.execute(client, &command, None, id, deadline).await };
+        let Some(key) = key else { return self.execute(attempt, &command, Source::Program, None).await };
         // If the phone cannot be reached, the key stays unused.
-        client.session(Duration::from_millis(deadline.ms_from(self.node.clock.now()))).await?;
-        edit(&self.node, &record, &|keys: &mut UsedKeys| keys.begin(key, now_ms())).await?;
-        let result = self.execute(client, &command, None, None, deadline).await.map_err(|error| match error {
+        self.usable_session(attempt.user, attempt.deadline).await?;
+        if let Err(error) = edit(&self.node, &record, &|keys: &mut UsedKeys| keys.begin(key, now_ms())).await {
+            // A copy may have been faster.
+            return self.earlier_result(attempt, &record, key).await.unwrap_or(Err(error.into()));
+        }
+
+        let result = self.execute(attempt, &command, Source::Program, None).await.map_err(|error| match error {
             PhoneCommandError::Late | PhoneCommandError::Unanswered => PhoneErrorCode::MaybeDialled.failed(),
-            error => error.into(),
+            PhoneCommandError::Phone(error) => error,
         });
         let stored = result.clone().map(drop).map_err(|error| error.reason);
         let finish = |keys: &mut UsedKeys| {
@@ -125,9 +132,36 @@ impl PhonePage {
             }
             Ok(())
         };
-        // Err: a copy gets "maybe dialled".
+        // Err: a copy gets the result from the session, or "maybe dialled".
         let _ = edit(&self.node, &record, &finish).await;
         Ok(result?)
+    }
+
+    /// The answer to a copy, which waits while the first request may still dial. `None`: the key is unused.
+    async fn earlier_result(
+        &self,
+        attempt: Attempt<'_>,
+        record: &str,
+        key: DialKey,
+    ) -> Option<Result<Option<String>, PhoneCommandError>> {
+        loop {
+            let keys = self.node.records.load::<UsedKeys>(record).ok()??.value;
+            let result = keys.result_of(key, now_ms())?;
+            let Some(begun) = keys.all.iter().find(|used| used.key == key && used.result.is_none()) else {
+                return Some(result.map_err(Into::into));
+            };
+            // The node with the first request may have failed, but the session has its result.
+            if let Ok(phone) = self.own_phone(attempt.user).map(|phone| self.control(phone))
+                && let Some(result) =
+                    phone.session().ok().and_then(|session| session.result_of(CommandId::of(attempt.id)))
+            {
+                return Some(self.outcome(&phone, result));
+            }
+            if now_ms() > begun.at_ms + SEND_TIMEOUT_MS || self.time_until(attempt.deadline).is_zero() {
+                return Some(result.map_err(Into::into));
+            }
+            sleep(RESULT_POLL).await;
+        }
     }
 
     /// Removes the records whose keys have all expired.
@@ -161,26 +195,31 @@ const PAUSE: Duration = Duration::from_secs(2);
 /// A call that is not answered within this time gets no keys.
 const ANSWER_WAIT_MAX: Duration = Duration::from_secs(120);
 
-/// `session` must have no deadline.
-pub(super) async fn send_pin(session: RccUser, call: String, pin: Pin) {
-    let is_answered = |view: &CallView| match view.phase(&call) {
+/// `id`: that of the command which has placed the call. If two copies of it have succeeded, each key is still sent once.
+pub(super) async fn send_pin(phone: ControlledPhone, id: String, call: String, pin: Pin) {
+    let placed = CommandId::of(&id);
+    let phase_in = |session: &Session| Some(session.shown_calls().into_iter().find(|one| one.id == call)?.phase);
+    let is_answered = |session: &Session| match phase_in(session) {
         Some(Phase::Talking) => Some(true),
         Some(Phase::Failed) => Some(false),
         Some(_) => None,
-        // The events of a new call may arrive after the answer to its command.
-        None => view.has_ended(&call).then_some(false),
+        // This node's copy may not have the call yet.
+        None => session.result_of(placed).map(|_| false),
     };
-    if session.until(ANSWER_WAIT_MAX, is_answered).await != Some(true) {
+    if phone.until(ANSWER_WAIT_MAX, is_answered).await != Some(true) {
         return;
     }
-    for (pauses, keys) in pin.groups() {
+    for (position, (pauses, keys)) in pin.groups().into_iter().enumerate() {
         sleep(PAUSE * pauses).await;
-        if session.with_view(|view| view.phase(&call)) != Some(Phase::Talking) {
+        let Some(session) = phone.session().ok().filter(|session| phase_in(session) == Some(Phase::Talking)) else {
             return;
-        }
-        if !session.send_digits(&call, keys).await.is_ok_and(|reply| reply.is_done()) {
+        };
+        let service = Service::GenerateDigits { connection: session.connection(&call), characters: keys.to_owned() };
+        let deadline = Timestamp(now_ms()).after_ms(SEND_TIMEOUT_MS);
+        let result = phone.send(CommandId::of(&format!("{id}/{position}")), service, deadline, None).await;
+        if !matches!(result, Ok(CommandResult::Done { .. })) {
             warn!(
-                user = session.name(),
+                user = phone.appearance.sip,
                 "the phone system did not confirm the keys after a number; they are not sent again"
             );
             return;

@@ -13,7 +13,8 @@ impl PhonePage {
     /// `id`: that of the command. If both nodes record its failure, the history shows it once.
     pub(super) fn record_failure(&self, user: &str, request: &PhoneAction, id: Option<&str>, error: &PhoneError) {
         let Some((action, target)) = action_of(request) else { return };
-        let number = self.shown_number(user, target, Source::Program).unwrap_or_else(|| leading_number(target));
+        let source = if let PhoneAction::Command { source, .. } = request { *source } else { Source::Program };
+        let number = self.shown_number(user, target, source).unwrap_or_else(|| leading_number(target));
         self.node.record_failed_command(&FailedCommand {
             user,
             device: &self.own_phone(user).map(|phone| phone.device).unwrap_or_default(),
@@ -30,10 +31,9 @@ impl PhonePage {
 /// The action of a command, and its target or an empty text. `None`: it does nothing at the phone.
 fn action_of(request: &PhoneAction) -> Option<(Action, &str)> {
     let command = match request {
-        PhoneAction::Command(command) => command,
+        PhoneAction::Command { command, .. } => command,
         PhoneAction::Dial { number, .. } => return Some((Action::Call, number)),
         PhoneAction::Choose(_) => return Some((Action::ChoosePhone, "")),
-        PhoneAction::Poll => return None,
     };
     Some(match command {
         PhoneCommand::Call { number } | PhoneCommand::Consult { number, .. } => (Action::Call, number),

@@ -1,23 +1,22 @@
-//! The phone page: its listeners and routes, who may use it, the phone that each person has chosen, a client for each
-//! person, and the tokens of programs.
+//! The phone page: its listeners and routes, who may use it, the phone that each person has chosen, and the tokens of
+//! programs. Each node draws the page from its copy of the records, and sends commands to the person's session.
 
 #![cfg_attr(not(test), deny(clippy::unwrap_used, clippy::disallowed_methods))]
 
 mod account_review;
 mod appearances;
 mod call_backs;
-mod client;
-mod closed_pages;
 mod commands;
 mod content;
+mod deadline;
 pub mod dialling;
 mod failed_commands;
 mod feed;
 mod fetching;
 mod front_desk;
-pub mod home;
-mod inner;
-mod mirror;
+mod open_pages;
+pub mod other_node;
+mod own_session;
 mod people;
 mod provided;
 mod readers;
@@ -25,9 +24,11 @@ mod recent;
 pub mod routes;
 pub mod server;
 mod shared_phone;
+mod signed_in;
 pub mod site_tokens;
 pub mod target;
 pub mod tokens;
+mod upkeep;
 pub mod view;
 
 use std::collections::{BTreeMap, HashMap};
@@ -51,9 +52,8 @@ use lyncpin_http::{ApiError, Backend};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::user_profile::{choice, follow_choices, key};
 use lyncpin_node::actor::worker_threads::WorkerThreads;
-use lyncpin_node::client::{RccUser, SignInError};
 use lyncpin_node::clock::now_ms;
-use lyncpin_node::runtime::{spawn_blocking, spawn_task};
+use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_node::supervision::spec::ChildSpec;
 use lyncpin_people::accounts::Accounts;
 use lyncpin_people::accounts::account_book::AccountBook;
@@ -68,25 +68,20 @@ use lyncpin_people::registry::People;
 use lyncpin_people::sign_on::SignOn;
 use lyncpin_people::user_list::UserList;
 use lyncpin_people::user_list::feature::Users;
-use parking_lot::{Mutex, MutexGuard};
-use tokio::runtime::Handle;
+use parking_lot::Mutex;
 use tokio::sync::watch;
-use tokio::task::AbortHandle;
 use tracing::warn;
 
 use self::call_backs::{CallBackIndex, Conversations};
-use self::client::PhoneClient;
+use self::deadline::Freezes;
 use self::front_desk::CallerRights;
-use self::home::ClientOwner;
-pub use self::inner::InnerFrontEnd;
-use self::mirror::Mirror;
+use self::open_pages::OpenPages;
 use self::readers::ReaderRule;
+use self::signed_in::Unreviewed;
 use self::view::PhoneStatus;
 
-/// User-Agent of the page's clients.
+/// Names the page in the list of refused sign-ins.
 const USER_AGENT: &str = concat!("Lyncpin-phone-page/", env!("CARGO_PKG_VERSION"));
-/// Their session interval. A session whose client is lost without a trace ends after it.
-const SESSION_S: u32 = 600;
 
 /// The feature. It also runs while the page is off, because the sessions of Lync follow the phones that people chose.
 pub struct PhoneChoices {
@@ -109,14 +104,16 @@ impl PhoneChoices {
         accounts: &Accounts,
         people: &Arc<People>,
         sign_on: Option<Arc<SignOn>>,
-        inner: InnerFrontEnd,
     ) -> Self {
-        let phones = PhonePage::new(context, users, accounts, people, sign_on, inner);
+        let phones = PhonePage::new(context, users, accounts, people, sign_on);
         Self { phones, node: context.node.clone(), review_interval: accounts.review_interval }
     }
 
     async fn run(self: Arc<Self>) {
-        let Some(phones) = &self.phones else { return follow_choices(&self.node, |_| {}).await };
+        let Some(phones) = &self.phones else {
+            self.node.watches.lock().confirm_users();
+            return follow_choices(&self.node, |_| {}).await;
+        };
         let page = Arc::downgrade(phones);
         self.node.refusals.free_phone.get_or_init(|| {
             AssertUnwindSafe(Box::new(move |phone: Appearance| -> BoxFuture<'static, bool> {
@@ -129,9 +126,10 @@ impl PhoneChoices {
         });
         let serving = async {
             tokio::join!(
-                phones.inner.stay_reachable(&self.node),
-                phones.follow_home(),
-                phones.follow_rights(),
+                phones.follow_other_node(),
+                phones.follow_freezes(),
+                phones.follow_sign_ins(self.review_interval),
+                phones.follow_watches(),
                 phones.follow_registry(),
                 phones.follow_calls(),
                 phones.follow_call_backs(),
@@ -139,22 +137,21 @@ impl PhoneChoices {
                 phones.follow_queue_members(),
                 phones.follow_states(),
                 phones.follow_readers(self.review_interval),
-                phones.keep_watch(self.review_interval)
+                phones.keep_up(self.review_interval)
             )
         };
         tokio::select! {
-            () = follow_choices(&self.node, |key| phones.changed(key)) => {}
+            () = follow_choices(&self.node, |key| phones.person_changed(key)) => {}
             _ = serving => {}
         }
     }
 }
 
-/// The phone page on one node. It owns the clients of the people that it serves.
+/// The phone page on one node.
 pub struct PhonePage {
     node: Arc<Node>,
     threads: WorkerThreads,
     users: Arc<UserList>,
-    inner: InnerFrontEnd,
     accounts: Arc<SiteAccounts>,
     names: Arc<Names>,
     people: Arc<People>,
@@ -162,16 +159,15 @@ pub struct PhonePage {
     domain: Option<Arc<DomainSignIns>>,
     /// `None`: single sign-on is off.
     sign_on: Option<Arc<SignOn>>,
-    /// By the key of the person's record.
-    clients: Mutex<HashMap<String, Running>>,
-    home: Arc<ClientOwner>,
-    mirror: Mirror,
-    /// Runs the requests of the other node.
-    runtime: Handle,
+    pages: OpenPages,
+    unreviewed: Unreviewed,
+    freezes: Mutex<Freezes>,
+    /// The name of the other node's clock, if that node runs the phone page of 0.9.0.
+    former_clock: Mutex<Option<u32>>,
     itself: Weak<Self>,
     pub states: Arc<PhoneStates>,
     crm_url: Option<CrmUrl>,
-    /// Every phone has call events, also without a client here.
+    /// Every phone has call events, also without a sign-in.
     watches_all: bool,
     /// `None`: the settings alone decide which phones are watched.
     reader_rule: Option<ReaderRule>,
@@ -183,15 +179,7 @@ pub struct PhonePage {
     conversations: Mutex<Conversations>,
     /// See [`Self::queues_by_member`].
     queue_members: Mutex<BTreeMap<String, Vec<Owner>>>,
-    /// The clients queue here to poll their phones.
-    polling: tokio::sync::Mutex<()>,
     is_closed: watch::Sender<bool>,
-}
-
-/// A client, and the handle that stops its task.
-struct Running {
-    client: Arc<PhoneClient>,
-    task: AbortHandle,
 }
 
 impl PhonePage {
@@ -202,7 +190,6 @@ impl PhonePage {
         accounts: &Accounts,
         people: &Arc<People>,
         sign_on: Option<Arc<SignOn>>,
-        inner: InnerFrontEnd,
     ) -> Option<Arc<Self>> {
         let Context { config, node, threads, .. } = *context;
         if !config.phone_page.is_on() {
@@ -213,16 +200,15 @@ impl PhonePage {
             node: node.clone(),
             threads: threads.for_others(),
             users: users.list.clone(),
-            inner,
             accounts: accounts.local.clone(),
             names: accounts.names.clone(),
             people: people.clone(),
             domain: accounts.domain.as_ref().map(|domain| domain.sign_ins.clone()),
             sign_on,
-            clients: Mutex::default(),
-            home: Arc::new(ClientOwner::new()),
-            mirror: Mirror::default(),
-            runtime: Handle::current(),
+            pages: OpenPages::default(),
+            unreviewed: Unreviewed::default(),
+            freezes: Mutex::default(),
+            former_clock: Mutex::default(),
             itself: itself.clone(),
             states: users.states.clone(),
             crm_url: config.phone_page.crm_url.as_deref().and_then(|text| CrmUrl::parse(text).ok()),
@@ -234,7 +220,6 @@ impl PhonePage {
             call_backs: Mutex::new(CallBackIndex::read(&node.records)),
             conversations: Mutex::default(),
             queue_members: Mutex::default(),
-            polling: tokio::sync::Mutex::default(),
             is_closed: watch::Sender::default(),
         }))
     }
@@ -243,52 +228,6 @@ impl PhonePage {
     pub fn of(backend: &dyn Backend) -> Result<Arc<Self>, ApiError> {
         let choices = backend.feature_or::<PhoneChoices>(PhonePageOff)?;
         Ok(choices.phones.clone().ok_or(PhonePageOff)?)
-    }
-
-    fn clients(&self) -> MutexGuard<'_, HashMap<String, Running>> {
-        self.clients.lock()
-    }
-
-    /// The client of a person, which is started if there is none. Call it on the runtime that will run the client.
-    fn client(&self, user: &str) -> Result<Arc<PhoneClient>, PhoneError> {
-        let key = key(user);
-        let mut clients = self.clients();
-        if let Some(running) = clients.get(&key) {
-            return Ok(running.client.clone());
-        }
-        if clients.len() >= self.node.sessions_max {
-            return Err(PhoneErrorCode::TooManyPhones.failed());
-        }
-        let client = PhoneClient::new(user, self.itself.clone());
-        let run = spawn_task(client.clone().run());
-        clients.insert(key.clone(), Running { client: client.clone(), task: run.abort_handle() });
-        drop(clients);
-        client.publish_first_view();
-        if !self.home.is_here() {
-            self.mirror.request(key.clone());
-        }
-
-        let itself = self.itself.clone();
-        let weak_client = Arc::downgrade(&client);
-        spawn_task(async move {
-            // Err: it has panicked, or was ended. The next request starts another one.
-            let _ = run.await;
-            let Some(phones) = itself.upgrade() else { return };
-            let mut clients = phones.clients();
-            // A newer client may have replaced this one.
-            if let Some(running) = clients.get(&key)
-                && std::ptr::eq(Arc::as_ptr(&running.client), weak_client.as_ptr())
-            {
-                clients.remove(&key);
-            }
-        });
-        Ok(client)
-    }
-
-    /// A session of this person, not signed in.
-    fn session(&self, user: &str, line: &str) -> RccUser {
-        self.inner.connect(&self.node, &self.threads);
-        self.inner.user(user, line)
     }
 
     /// The person's record, as far as this node has it.
@@ -330,14 +269,14 @@ impl PhonePage {
         PhoneAccess { users: &self.users, sign_on: self.sign_on.as_deref(), person, book, user, phone }
     }
 
-    /// Whether this record of `user` has a valid sign-in, or a token whose call events need the client.
+    /// Whether this record of `user` has a valid sign-in, or a token whose call events need a session.
     fn is_signed_in(&self, user: &str, profile: &UserProfile) -> bool {
         let Ok(book) = self.accounts.load() else { return false };
         let access = self.access(&book, user, profile);
         if access.sign_ins(now_ms()).next().is_some() {
             return true;
         }
-        // If all phones are watched, call events need no client.
+        // If all phones are watched, call events need no session.
         if self.watches_all {
             return false;
         }
@@ -362,18 +301,6 @@ impl PhonePage {
         edit_phone(&self.node, &self.people.registry, user, change).await
     }
 
-    fn change_soon(&self, user: &str, change: impl Fn(&mut UserProfile) + Send + Sync + 'static) {
-        let itself = self.itself.clone();
-        let user = user.to_owned();
-        spawn_task(async move {
-            if let Some(phones) = itself.upgrade()
-                && let Err(error) = phones.change_record(&user, change).await
-            {
-                warn!(user, reason = %error, "the record of a phone page's user cannot be changed");
-            }
-        });
-    }
-
     /// The phone that this person controls: the chosen one, or the only one. Err: what the page shows instead.
     fn own_phone(&self, user: &str) -> Result<Appearance, (PhoneStatus, Option<PhoneErrorCode>)> {
         let user_list = self.node.session_config.load().user_index.clone();
@@ -383,23 +310,6 @@ impl PhonePage {
             Refusal::NoClientLicense => (PhoneStatus::Refused, Some(PhoneErrorCode::NoLicence)),
             _ => (PhoneStatus::Refused, Some(PhoneErrorCode::NoPhone)),
         })
-    }
-
-    /// Why a sign-in failed, for the person.
-    fn explain(&self, user: &str, device: &str, error: &SignInError) -> PhoneError {
-        let refusals = self.node.refusals.latest();
-        let is_taken = refusals
-            .iter()
-            .find(|refused| refused.user.eq_ignore_ascii_case(user))
-            .is_some_and(|refused| refused.reason == Refusal::StationInUseByAnotherUser.name());
-        let problem = match error {
-            SignInError::Invite(_) if is_taken => PhoneErrorCode::PhoneTaken,
-            SignInError::NotNormal { .. } => PhoneErrorCode::SystemUnreachable,
-            SignInError::Refused { failure, .. } if failure.means_no_such_device() => PhoneErrorCode::PhoneNotFound,
-            SignInError::Refused { .. } => PhoneErrorCode::PhoneRefused,
-            SignInError::Invite(_) | SignInError::Service { .. } => PhoneErrorCode::PhoneUnreachable,
-        };
-        problem.failed_with(device)
     }
 
     /// Updates the phone book, which names callers. This costs nothing if the user list is unchanged.
@@ -417,8 +327,6 @@ impl PhonePage {
     /// Ends the event stream of each open page and program, which then connects again.
     pub fn close(&self) {
         self.is_closed.send_replace(true);
-        for (_, running) in self.clients().drain() {
-            running.task.abort();
-        }
+        self.changed(None);
     }
 }

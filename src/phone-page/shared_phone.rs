@@ -9,18 +9,18 @@ use lyncpin_core::people::user_index::Appearance;
 use lyncpin_core::people::user_profile::{Choice, UserProfile};
 use lyncpin_core::session::Session;
 use lyncpin_http::ApiError;
-use lyncpin_node::actor::node::refusals::PAGE_AGENT;
 use lyncpin_node::actor::user_profile::users_of_phone;
+use lyncpin_node::actor::watches::control::holder_of;
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::logging::AUDIT;
 use lyncpin_people::accounts::phone_problem::{PhoneError, PhoneErrorCode};
+use lyncpin_protocol::id::Timestamp;
 use tokio::time::{sleep, timeout};
 use tracing::info;
 
 use crate::PhonePage;
-use crate::home::{Location, Request};
 
-/// The longest wait until the former person's session has ended.
+/// The longest wait until the former person has released the phone.
 const RELEASE_TIMEOUT: Duration = Duration::from_secs(5);
 const RELEASE_POLL: Duration = Duration::from_millis(50);
 
@@ -31,11 +31,20 @@ fn colleagues<'p>(page: &'p PhonePage, phone: &Appearance) -> impl Iterator<Item
     others.map(|user| (page.record(&user), user))
 }
 
-/// Notes that the person of this entry has its phone. It writes nothing if that is known, or if the phone is not shared.
+/// The shift that shows that the person of this entry has its phone. `None`: that is known, or the phone is not shared.
+fn next_shift(page: &PhonePage, phone: &Appearance) -> Option<u64> {
+    let last = colleagues(page, phone).map(|(record, _)| record.shift).max()?;
+    (page.record(&phone.sip).shift <= last).then(|| last.unwrap_or(0).saturating_add(1))
+}
+
+/// Whether the person's page controls a shared phone, and their record does not show that yet.
+pub(super) fn lacks_shift(page: &PhonePage, phone: &Appearance) -> bool {
+    next_shift(page, phone).is_some() && page.control(phone.clone()).session().is_ok()
+}
+
 pub(super) async fn begin_shift(page: &PhonePage, phone: &Appearance) -> Result<(), PhoneError> {
-    let last = colleagues(page, phone).map(|(record, _)| record.shift).max();
-    let Some(last) = last.filter(|last| page.record(&phone.sip).shift <= *last) else { return Ok(()) };
-    page.change_record(&phone.sip, |record| record.shift = Some(last.unwrap_or(0).saturating_add(1))).await
+    let Some(shift) = next_shift(page, phone) else { return Ok(()) };
+    page.change_record(&phone.sip, |record| record.shift = Some(shift)).await
 }
 
 /// Whether a colleague has taken this person's phone, and is still signed in. The person's programs then leave it.
@@ -61,22 +70,23 @@ pub(super) async fn take(page: &PhonePage, user: &str, choice: Option<Choice>) -
         Some(choice) => page.node.session_config.load().user_index.entry_of(user, &choice),
         None => page.own_phone(user).ok(),
     };
-    take_from(page, &phone.ok_or_else(|| PhoneErrorCode::NotYourPhone.refused())?, |_| true).await
+    take_from(page, &phone.ok_or_else(|| PhoneErrorCode::NotYourPhone.refused())?, false).await
 }
 
-/// Frees a phone for Lync if the pages of its other people are closed. Only the home node can see that, so the other
-/// node asks it. False: the phone stays taken.
+/// Frees a phone for Lync if the pages of its other people are closed. False: the phone stays taken.
 pub(super) async fn take_for_lync(page: &PhonePage, phone: Appearance) -> bool {
-    let location = page.home.location.borrow().clone();
-    match location {
-        Location::Here => take_from(page, &phone, |other| page.is_closed_page(other)).await.is_ok(),
-        Location::At(node) => page.send_request(&node, Request::TakeForLync { phone }).await.unwrap_or(false),
-        Location::Unknown => false,
-    }
+    take_from(page, &phone, true).await.is_ok()
 }
 
-/// Signs the other people at the phone of this entry out, if each of them `yields`.
-async fn take_from(page: &PhonePage, phone: &Appearance, yields: impl Fn(&str) -> bool) -> Result<(), PhoneError> {
+/// Whether the person has only a closed page. A program that needs their call events keeps the phone.
+async fn is_closed_page(page: &PhonePage, user: &str) -> bool {
+    let mut only_tokens = page.record(user);
+    only_tokens.end(|_| true);
+    !page.is_signed_in(user, &only_tokens) && !page.is_open_anywhere(user).await
+}
+
+/// Signs the other people at the phone of this entry out.
+async fn take_from(page: &PhonePage, phone: &Appearance, needs_closed_pages: bool) -> Result<(), PhoneError> {
     let records = &page.node.records;
     records.store().catch_up().await.map_err(ApiError::failed)?;
     let rivals = page.rival_sessions(&phone.sip, phone).await;
@@ -84,34 +94,44 @@ async fn take_from(page: &PhonePage, phone: &Appearance, yields: impl Fn(&str) -
     let wants_it = |other: &str| page.own_phone(other).is_ok_and(|own| own.phone_hash() == phone.phone_hash());
     let waiting = colleagues(page, phone).filter(|(record, other)| wants_it(other) && page.is_signed_in(other, record));
     let mut others: Vec<String> = waiting.map(|(_, other)| other).collect();
+    let mut held = Vec::new();
     for (key, holder) in &rivals {
         let Some(session) = records.load::<Session>(key).map_err(ApiError::failed)? else { continue };
-        let Session { dialog, calls, .. } = session.value;
+        let session = session.value;
         // Lync would sign in again at once.
-        if !dialog.user_agent.starts_with(PAGE_AGENT) {
+        if session.is_lync() {
             return Err(refuse(&phone.sip, holder, PhoneErrorCode::PhoneInLync));
         }
-        if !calls.is_empty() {
+        if !session.calls.is_empty() {
             return Err(refuse(&phone.sip, holder, PhoneErrorCode::PhoneInCall));
         }
         if !others.contains(holder) {
             others.push(holder.clone());
         }
+        held.push(page.control(session.appearance));
     }
-    if !others.iter().all(|other| yields(other)) {
-        return Err(PhoneErrorCode::PhoneTaken.refused());
+    for other in others.iter().filter(|_| needs_closed_pages) {
+        if !is_closed_page(page, other).await {
+            return Err(PhoneErrorCode::PhoneTaken.refused());
+        }
     }
     for other in &others {
         page.change_record(other, |record| record.sign_out(|_| true)).await?;
     }
     begin_shift(page, phone).await?;
-    // A client that still runs for a program notices the new shift by this change.
+    // If a program keeps a person signed in, this change has them reviewed with the new shift.
     for other in &others {
         page.change_record(other, |record| record.shift = None).await?;
     }
     let released = async {
-        while rivals.iter().any(|(key, _)| records.store().read(key).is_some()) {
-            sleep(RELEASE_POLL).await;
+        for rival in &held {
+            while holder_of(&page.node, &rival.appearance)
+                .is_some_and(|one| one.eq_ignore_ascii_case(&rival.appearance.sip))
+            {
+                // Ends a loan. Err: it has ended.
+                let _ = rival.borrow(Timestamp(0)).await;
+                sleep(RELEASE_POLL).await;
+            }
         }
     };
     timeout(RELEASE_TIMEOUT, released).await.map_err(|_| PhoneErrorCode::TryAgain.failed())?;

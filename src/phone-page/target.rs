@@ -190,20 +190,6 @@ impl PhonePage {
         reading.target.map(|target| target.shown).ok_or_else(|| PhoneErrorCode::InvalidNumber.refused())
     }
 
-    /// The command for the home node, which reads each number as that of a program.
-    pub(super) async fn command_for_home(
-        &self,
-        user: &str,
-        command: &PhoneCommand,
-        source: Source,
-    ) -> Result<PhoneCommand, PhoneError> {
-        let (mut command, pin) = self.read_command(user, command, source).await?;
-        if let (Some(number), Some(pin)) = (number_in(&mut command), pin) {
-            number.push_str(pin.as_str());
-        }
-        Ok(command)
-    }
-
     /// The command with its number as a session reads it, and the keys to send after the answer. Only the person's own
     /// call can have such keys.
     pub(super) async fn read_command(

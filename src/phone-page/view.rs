@@ -80,9 +80,9 @@ pub struct PhoneCallView {
     pub name: String,
     /// Number of the other parties: more than one in a conference.
     pub others: usize,
-    /// When the call was answered, or else when this node first saw it, in milliseconds since 1970.
+    /// When the call was answered, or else when it began, in milliseconds since 1970.
     pub since_ms: u64,
-    /// When this node first saw the present hold, in milliseconds since 1970. Null: the call is not held.
+    /// When the present hold began, in milliseconds since 1970. Null: the call is not held.
     #[serde(default)]
     #[schema(required)]
     pub held_since_ms: Option<u64>,

@@ -50,6 +50,10 @@ impl FencedStore for LastingStore {
         self.replica.read(key)
     }
 
+    fn claimant(&self, claim: &str) -> Option<Record> {
+        self.replica.claimant(claim)
+    }
+
     fn was_removed(&self, key: &str) -> bool {
         self.replica.was_removed(key)
     }

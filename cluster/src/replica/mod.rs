@@ -401,6 +401,10 @@ impl FencedStore for Replica {
         self.0.records.read(key)
     }
 
+    fn claimant(&self, claim: &str) -> Option<Record> {
+        self.0.records.claimant(claim)
+    }
+
     fn was_removed(&self, key: &str) -> bool {
         self.0.records.was_removed(key)
     }

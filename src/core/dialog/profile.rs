@@ -87,8 +87,9 @@ impl Default for Switches {
     }
 }
 
-/// Whether this `User-Agent` is the phone page of a node, of any version.
-pub fn is_phone_page(user_agent: &str) -> bool {
+/// Whether this is the `User-Agent` with which the phone page of 0.9.0 signs in. No outside client can pass for it,
+/// because its connection rewrites that header.
+pub fn is_former_page(user_agent: &str) -> bool {
     user_agent.starts_with("Lyncpin-phone-page/")
 }
 

@@ -4,7 +4,6 @@ use lyncpin_protocol::csta::{Payload, Service, decode};
 use lyncpin_protocol::id::SessionId;
 use lyncpin_protocol::sip::{Message, NameAddr, reason_of};
 
-use super::profile::Profile;
 use super::refusal::Refusal;
 use super::transaction::{AnswerBody, OpenRequest, Retransmission, timeout_at};
 use super::{Dialog, media};
@@ -13,7 +12,9 @@ use crate::people::user_index::Appearance;
 use crate::people::user_profile::Choice;
 use crate::session::effect::Effect;
 use crate::session::input::FlowId;
-use crate::session::{Context, Session, Unconfirmed, interval_too_short, record_routes, unknown_extension, warning};
+use crate::session::{
+    Context, LyncClient, Session, Unconfirmed, interval_too_short, record_routes, unknown_extension, warning,
+};
 
 /// The decision about the INVITE.
 #[derive(Debug)]
@@ -86,16 +87,15 @@ pub fn sign_in(
     let Some(link) = link_of(appearance.system.as_deref()) else {
         return refuse(cx, open, Refusal::SystemUnknown, user);
     };
-    let profile = Profile::of_user_agent(&dialog.user_agent);
     let line = line.unwrap_or_else(|| appearance.line.clone());
-    let mut session = Session::new(id, appearance, line, profile, link, dialog);
-    session.began = cx.now;
-    let body = session.status_body(cx, &namespace);
+    let mut session = Session::new(id, appearance, line, link, cx.now);
+    let body = session.pbx.status_body(cx, &namespace);
     let routes = record_routes(invite);
-    let message = session.dialog.accept(open, &routes, cx.config, Some(&body));
-    session.remember(open, 200, AnswerBody::Xml(body.clone()));
+    let client = session.client.insert(Box::new(LyncClient::new(dialog)));
+    let message = client.dialog.accept(open, &routes, cx.config, Some(&body));
+    client.remember(open, 200, AnswerBody::Xml(body.clone()));
     let retransmission = Retransmission::first(cx.now);
-    session.unconfirmed = Some(Box::new(Unconfirmed {
+    client.unconfirmed = Some(Box::new(Unconfirmed {
         open: open.clone(),
         record_routes: routes,
         body,
@@ -128,22 +128,39 @@ fn user_of(invite: &Message) -> String {
 }
 
 impl Session {
-    /// The claims of this session: its dialog, which no other session may have, and its station, which the same
-    /// user may claim several times. A watch only excludes other watches.
+    /// The claims of this session. No other one may have its dialog, or watch the phone of a watch. A session that
+    /// controls its phone also claims the station, which the same user may do several times.
     pub fn claims(&self) -> Vec<(String, String)> {
-        if self.is_watch() {
-            return vec![(format!("watch/{:016x}", self.appearance.phone_hash()), self.id.to_string())];
+        let own = match &self.client {
+            Some(client) => format!("dialog/{}/{}", client.dialog.call_id, client.dialog.remote_tag),
+            None => self.appearance.watch_claim(),
+        };
+        let mut claims = vec![(own, self.id.to_string())];
+        if self.client.is_some() || self.control.is_some() {
+            claims.push((self.appearance.station_claim(), self.appearance.sip.to_ascii_lowercase()));
         }
-        let Appearance { device, partition, system, .. } = &self.appearance;
-        let station = match (partition, system) {
-            (None, None) => format!("station/{device}"),
-            (Some(partition), None) => format!("station/{device}/{partition}"),
+        claims
+    }
+}
+
+/// Begins the name of each claim on a station.
+pub const STATION: &str = "station/";
+
+impl Appearance {
+    pub fn watch_claim(&self) -> String {
+        format!("watch/{:016x}", self.phone_hash())
+    }
+
+    /// Its holder is the user's address in lower case.
+    pub fn station_claim(&self) -> String {
+        let Self { device, partition, system, .. } = self;
+        match (partition, system) {
+            (None, None) => format!("{STATION}{device}"),
+            (Some(partition), None) => format!("{STATION}{device}/{partition}"),
             // Two phone systems may have a station of one name.
             (partition, Some(system)) => {
-                format!("station/{device}/{}/{system}", partition.as_deref().unwrap_or_default())
+                format!("{STATION}{device}/{}/{system}", partition.as_deref().unwrap_or_default())
             }
-        };
-        let dialog = format!("dialog/{}/{}", self.dialog.call_id, self.dialog.remote_tag);
-        vec![(dialog, self.id.to_string()), (station, self.appearance.sip.to_ascii_lowercase())]
+        }
     }
 }

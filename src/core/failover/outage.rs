@@ -40,13 +40,16 @@ impl Outages {
         }
     }
 
-    /// Ends the deadline of a request that has waited through a long outage, so that its session refuses the service.
+    /// Whether a request that arrived at this time has waited through a long outage.
+    pub fn has_expired(&self, arrived: Timestamp) -> bool {
+        self.expired_until.is_some_and(|until| arrived <= until) && !mutant(Mutant::LateRequestServed)
+    }
+
+    /// Ends the deadline of such a request, so that its session refuses the service.
     pub fn expire(&self, request: &mut Message) {
-        let Some(until) = self.expired_until else { return };
-        let arrived = request.headers.get(ARRIVED).and_then(|ms| ms.parse().ok()).map(Timestamp);
-        if let Some(arrived) = arrived
-            && arrived <= until
-            && !mutant(Mutant::LateRequestServed)
+        if self.expired_until.is_some()
+            && let Some(arrived) = request.headers.get(ARRIVED).and_then(|ms| ms.parse().ok()).map(Timestamp)
+            && self.has_expired(arrived)
         {
             deadline::set(request, arrived);
         }

@@ -1,7 +1,5 @@
 //! Which server of a phone system serves a phone. [`choose`] decides that for every session, watch and standby monitor.
 
-use lyncpin_protocol::sip::Message;
-
 /// How the servers of one phone system relate to each other.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Topology {
@@ -133,19 +131,6 @@ fn best(topology: Topology, servers: &[Server], is_candidate: &dyn Fn(usize) -> 
         Topology::Separate => equals.next(),
         Topology::Cluster => equals.nth((turn % equals.clone().count() as u64) as usize),
     }
-}
-
-// The header `Lyncpin-Server`: the link through which the service in a request must be sent. The phone page sets it to
-// fetch a caller who waits at one of several separate servers. Any other server would give it another caller, or none.
-
-const HEADER: &str = "Lyncpin-Server";
-
-pub fn set(request: &mut Message, link: &str) {
-    request.headers.set(HEADER, link);
-}
-
-pub fn of(request: &Message) -> Option<&str> {
-    request.headers.get(HEADER)
 }
 
 #[cfg(test)]

@@ -350,9 +350,9 @@ impl<H: Clone> Router<H> {
         self.last_flows.remove(session)
     }
 
-    /// Adds a running call. [`Router::remove`] removes it.
-    pub fn call_started(&mut self, call: &SessionId, actor: H) {
-        self.running.insert(call.clone(), actor);
+    /// Adds a running call or watch. [`Router::remove`] removes it.
+    pub fn started_without_dialog(&mut self, id: &SessionId, actor: H) {
+        self.running.insert(id.clone(), actor);
     }
 
     pub fn stopped(&mut self, session: &SessionId, (call_id, tag): (&str, &str)) {

@@ -9,6 +9,7 @@ use lyncpin_protocol::csta::Failure;
 use lyncpin_protocol::id::Timestamp;
 
 use super::call::Calls;
+use super::control::Control;
 use super::effect::Effect;
 use super::input::Input;
 use super::pbx::Parties;
@@ -38,7 +39,11 @@ impl Batch {
     pub fn accepts(input: &Input) -> bool {
         matches!(
             input,
-            Input::Request { .. } | Input::Response { .. } | Input::Completed { .. } | Input::PbxEvent { .. }
+            Input::Request { .. }
+                | Input::Response { .. }
+                | Input::Command(_)
+                | Input::Completed { .. }
+                | Input::PbxEvent { .. }
         )
     }
 
@@ -48,7 +53,9 @@ impl Batch {
 
         // A request is the last step: if the commit fails, only one must be routed again. Events without answers stay in
         // order by their flow, which is chosen after each step.
-        let is_last = !Self::accepts(&input) || matches!(input, Input::Request { .. }) || !session.outbox.is_answering;
+        let is_last = !Self::accepts(&input)
+            || matches!(input, Input::Request { .. })
+            || session.client.as_ref().is_some_and(|client| !client.outbox.is_answering);
         let is_acknowledgement = is_acknowledgement(&input);
         let effects = session.step(cx, input);
 
@@ -98,7 +105,8 @@ fn is_acknowledgement(input: &Input) -> bool {
 pub(super) struct Phone {
     calls: Calls,
     parties: Parties,
-    reported_calls: Calls,
+    reported_calls: Option<Calls>,
+    control: Option<Box<Control>>,
     pbx_call_ids: BTreeMap<String, String>,
     is_out_of_service: bool,
     is_do_not_disturb: bool,
@@ -131,7 +139,9 @@ impl Session {
     /// The phone's state before a step. `None`: that step must be recorded in any case.
     pub(super) fn phone_if_record_may_stay(&self, input: &Input) -> Option<Phone> {
         let is_about_link = match input {
-            Input::LinkUp { .. } | Input::LinkDown | Input::Missed | Input::Completed { .. } => true,
+            Input::LinkUp { .. } | Input::LinkDown | Input::Missed | Input::Completed { .. } | Input::ReadSettings => {
+                true
+            }
             Input::Tick => self.is_watch() || self.is_reading_due(),
             _ => false,
         };
@@ -155,15 +165,15 @@ impl Session {
     pub(super) fn is_quiet(&self) -> bool {
         self.pending_commands.is_empty()
             && self.waiting.is_empty()
-            && self.outbox.is_quiet()
-            && self.outbox.lane == Lane::Idle
+            && self.client.as_ref().is_none_or(|client| client.outbox.is_quiet() && client.outbox.lane == Lane::Idle)
     }
 
     fn phone(&self) -> Phone {
         Phone {
             calls: self.calls.clone(),
             parties: self.parties.clone(),
-            reported_calls: self.reported_calls.clone(),
+            reported_calls: self.client.as_ref().map(|client| client.reported_calls.clone()),
+            control: self.control.clone(),
             pbx_call_ids: self.pbx_call_ids.clone(),
             is_out_of_service: self.is_out_of_service,
             is_do_not_disturb: self.is_do_not_disturb,

@@ -223,11 +223,7 @@ impl Calls {
         if call.local == LocalState::Null {
             return;
         }
-        let id = connections
-            .iter()
-            .find_map(|item| item.new.as_ref().map(|new| new.call.clone()))
-            .or_else(|| secondary.map(|old| old.call.clone()))
-            .unwrap_or_else(|| primary.call.clone());
+        let id = joined_id(primary, secondary, connections);
         let listed = connections.iter().filter_map(|item| item.new.as_ref()).map(|new| new.device.as_str());
         let parties: BTreeMap<String, LocalState> = listed
             .filter(|device| *device != local_device && !device.is_empty())
@@ -241,6 +237,15 @@ impl Calls {
             self.0.insert(id, call);
         }
     }
+}
+
+/// The id of the call that continues after a transfer or a conference.
+pub(super) fn joined_id(
+    primary: &ConnectionId,
+    secondary: Option<&ConnectionId>,
+    connections: &[ConnectionListItem],
+) -> String {
+    connections.iter().find_map(|item| item.new.as_ref()).or(secondary).unwrap_or(primary).call.clone()
 }
 
 /// Whether the event is about a call that fails at the called device before it has rung, as at a busy Avaya station.

@@ -1,10 +1,6 @@
 //! The header `Lyncpin-Deadline`: the time after which the service in a request must not be sent to the phone system.
-//! The phone page sets it. Without it, a service may wait for its link for `info_timeout_ms`.
-//!
-//! The value is a time of the node that holds the request, in milliseconds. Between two nodes it is the time that is
-//! left, as `+4200`, because their clocks may differ.
-
-use std::borrow::Cow;
+//! A node sets it to [expire](crate::failover::outage) a request. The phone page of 0.9.0 sets it too, and sends it to
+//! another node as the time that is left: `+4200`. Without it, a service may wait for its link for `info_timeout_ms`.
 
 use lyncpin_protocol::id::Timestamp;
 use lyncpin_protocol::sip::Message;
@@ -22,25 +18,6 @@ pub fn of(request: &Message, now: Timestamp) -> Option<Timestamp> {
     Some(if value.starts_with('+') { now.after_ms(ms) } else { Timestamp(ms) })
 }
 
-/// The text of a message as another node must receive it.
-pub fn for_other_node(text: &[u8], now: Timestamp) -> Cow<'_, [u8]> {
-    let rewritten = || {
-        memchr::memmem::find(text, HEADER.as_bytes())?;
-        let mut request = Message::parse(&bytes::Bytes::copy_from_slice(text)).ok()?;
-        let left_ms = of(&request, now)?.ms_from(now);
-        request.headers.set(HEADER, format!("+{left_ms}"));
-        Some(request.to_bytes().to_vec())
-    };
-    rewritten().map_or(Cow::Borrowed(text), Cow::Owned)
-}
-
-/// Converts the deadline of a message from another node to this node's clock.
-pub fn from_other_node(request: &mut Message, now: Timestamp) {
-    if let Some(deadline) = of(request, now) {
-        set(request, deadline);
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -52,28 +29,12 @@ mod tests {
     }
 
     #[test]
-    fn the_time_left_is_the_same_on_a_node_with_another_clock() {
-        for (sent_at, left_ms) in [(96_000, 4_000), (100_000, 0), (170_000, 0)] {
+    fn a_deadline_is_a_time_or_the_time_left_and_an_unreadable_one_is_none() {
+        let unreadable = ["", "soon", "-1", "++1", "99999999999999999999999"].map(|value| (value, None));
+        for (value, deadline) in [("900", Some(900)), ("+900", Some(1_000))].into_iter().chain(unreadable) {
             let mut request = info();
-            set(&mut request, Timestamp(100_000));
-            let text = request.to_bytes();
-            let mut relayed = Message::parse(&for_other_node(&text, Timestamp(sent_at)).to_vec().into()).unwrap();
-            from_other_node(&mut relayed, Timestamp(900_000));
-            assert_eq!(of(&relayed, Timestamp(950_000)), Some(Timestamp(900_000 + left_ms)));
-        }
-    }
-
-    #[test]
-    fn a_missing_or_unreadable_deadline_changes_nothing() {
-        for value in [None, Some(""), Some("soon"), Some("-1"), Some("++1"), Some("99999999999999999999999")] {
-            let mut request = info();
-            value.into_iter().for_each(|value| request.headers.push(HEADER, value));
-            let text = request.to_bytes();
-            assert_eq!(
-                (of(&request, Timestamp(1)), &*for_other_node(&text, Timestamp(1))),
-                (None, &*text),
-                "{value:?}"
-            );
+            request.headers.push(HEADER, value);
+            assert_eq!(of(&request, Timestamp(100)), deadline.map(Timestamp), "{value:?}");
         }
     }
 }

@@ -5,6 +5,7 @@ use lyncpin_protocol::id::Timestamp;
 use lyncpin_protocol::sip::Message;
 use serde::{Deserialize, Serialize};
 
+use super::command::{CommandId, CommandResult};
 use super::input::FlowId;
 use crate::people::appearance::Appearance;
 
@@ -17,6 +18,8 @@ pub enum Effect {
     /// Send a request to `next_hop`, over an open flow or a new one. If neither works,
     /// [`super::input::Input::Undeliverable`] follows.
     Send { message: Message, next_hop: NextHop },
+    /// Answer each copy of this command that waits.
+    Answer { id: CommandId, result: CommandResult },
     /// Request a service from the PBX. [`super::input::Input::Completed`] follows by `deadline`.
     Invoke { request_id: RequestId, service: Service, deadline: Timestamp },
     /// This session has recovered; the link may admit the next one.

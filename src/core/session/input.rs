@@ -7,6 +7,8 @@ use lyncpin_protocol::sip::Message;
 use lyncpin_protocol::sip::transaction::fingerprint;
 use serde::{Deserialize, Serialize};
 
+use super::command::Command;
+use super::control::Assignment;
 use super::effect::{LinkFailed, RequestId};
 use crate::people::appearance::Appearance;
 
@@ -41,6 +43,12 @@ pub enum Input {
     /// The flow of our last requests was closed, or the dialog has moved to another one. Requests without a
     /// response may be lost.
     FlowLost,
+    /// A command of the phone page or of a program. [`super::effect::Effect::Answer`] follows by its deadline.
+    Command(Box<Command>),
+    /// A watch is needed for something else now.
+    Assign(Box<Assignment>),
+    /// A controlled watch must read the settings that can change at a phone without an event.
+    ReadSettings,
     /// The link is up. `features`: those of its PBX; `None`: not known.
     LinkUp {
         features: Option<Arc<Features>>,
@@ -78,6 +86,7 @@ impl Input {
                 let cseq = message.headers.get("CSeq").unwrap_or_default();
                 fingerprint(cseq.as_bytes()) ^ fingerprint(&message.body).rotate_left(1)
             }
+            Self::Command(command) => command.id.0,
             Self::PbxEvent { event } => {
                 let call = event.call().unwrap_or_default();
                 fingerprint(event.body.name().as_bytes()) ^ fingerprint(call.as_bytes()).rotate_left(1)

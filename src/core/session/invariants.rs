@@ -3,9 +3,10 @@
 use std::collections::BTreeSet;
 
 use super::call::CALLS_MAX;
+use super::command::COMMANDS_MAX;
 use super::effect::Effect;
 use super::service::PBX_CALL_IDS_MAX;
-use super::{CALLS_ENDED_MAX, MONITORS_MAX, Session};
+use super::{CALLS_ENDED_MAX, LyncClient, MONITORS_MAX, ReplyTo, Session};
 use crate::dialog::outbox::{InFlight, Lane, Outgoing, UNANSWERED_MAX, WAITING_MAX};
 use crate::dialog::transaction::{CSeqOrder, OpenRequest};
 
@@ -38,8 +39,10 @@ pub enum SessionViolation {
     ReturnedEventOvertaken,
     #[error("each queued event is for a monitor that the client still has")]
     EventWithoutMonitor,
-    #[error("a watch has one monitor, and neither receives nor sends requests")]
+    #[error("a watch has no client, and only a watch is controlled")]
     WatchHasClient,
+    #[error("the commands without a result are those that wait or are pending, each once")]
+    CommandIdsDiffer,
 }
 
 impl Session {
@@ -51,16 +54,12 @@ impl Session {
         if effects.iter().any(|effect| matches!(effect, Effect::End(_))) {
             return Ok(());
         }
-        let Self { outbox, pbx, .. } = self;
-        let has_no_client = self.monitors.len() == 1 && self.is_quiet();
+        let pbx = &self.pbx;
         let invariants = [
-            (self.monitors.len() <= MONITORS_MAX, V::OverLimit("monitors")),
             (self.calls.len() <= CALLS_MAX, V::OverLimit("calls")),
             (self.calls_ended.len() <= CALLS_ENDED_MAX, V::OverLimit("calls_ended")),
             (self.pbx_call_ids.len() <= PBX_CALL_IDS_MAX, V::OverLimit("pbx_call_ids")),
-            // A route repair is queued even if the queue is full.
-            (outbox.waiting.len() <= WAITING_MAX + 1, V::OverLimit("outbox.waiting")),
-            (outbox.unanswered.len() <= UNANSWERED_MAX, V::OverLimit("outbox.unanswered")),
+            (self.control.as_ref().is_none_or(|one| one.commands.len() <= COMMANDS_MAX), V::OverLimit("commands")),
             (self.are_requests_open_once(), V::RequestTwice),
             (self.are_commands_recorded(), V::CommandNotRecorded),
             (effects.iter().all(|effect| self.is_open_if_command(effect)), V::CommandNotOpen),
@@ -69,31 +68,45 @@ impl Session {
                 pbx.is_ready() || self.pending_commands.iter().all(|pending| pending.is_unresolved),
                 V::AnswerAwaitedWithoutLink,
             ),
-            (!pbx.is_monitored() || (pbx.is_ready() && !self.monitors.is_empty()), V::StrayMonitor),
+            (!pbx.is_monitored() || (pbx.is_ready() && self.wants_monitor()), V::StrayMonitor),
             (!pbx.has_early() || self.is_placing_call(), V::EventsHeldWithoutCommand),
             (self.calls_began.keys().eq(self.calls.0.keys()), V::CallTimesDiffer),
-            (self.are_cseqs_in_order(), V::CSeqOutOfOrder),
-            (outbox.lane != Lane::Idle || self.queued().next().is_none(), V::OutboxStalled),
-            (outbox.returned.is_none() || self.is_route_blocked(), V::ReturnedEventOvertaken),
-            (self.queued().all(|outgoing| self.is_wanted(outgoing)), V::EventWithoutMonitor),
-            (!self.is_watch() || has_no_client, V::WatchHasClient),
+            (self.is_watch() == self.id.is_watch() && (self.is_watch() || self.control.is_none()), V::WatchHasClient),
+            (self.are_command_ids_open_once(), V::CommandIdsDiffer),
         ];
-        invariants.into_iter().find(|(holds, _)| !holds).map_or(Ok(()), |(_, violation)| Err(violation))
+        first_violation(invariants)?;
+        self.client.as_deref().map_or(Ok(()), LyncClient::check_invariants)
     }
 
     fn are_requests_open_once(&self) -> bool {
-        let has_response = |open: &OpenRequest| self.answered.find(open).or(self.queries.answered.find(open)).is_some();
-        let sent = self.pending_commands.iter().map(|pending| &pending.open);
-        let all = sent.chain(self.waiting.iter().map(|waiting| &waiting.open));
+        let Some(client) = &self.client else { return self.open_requests().next().is_none() };
+        let has_response =
+            |open: &OpenRequest| client.answered.find(open).or(client.queries.answered.find(open)).is_some();
         let mut numbers = BTreeSet::new();
         // After a client has restarted its CSeq, the numbers of its earlier requests may be used again.
-        all.filter(|open| !open.is_past).all(|open| numbers.insert(open.cseq) && !has_response(open))
+        self.open_requests().filter(|open| !open.is_past).all(|open| numbers.insert(open.cseq) && !has_response(open))
+    }
+
+    fn are_command_ids_open_once(&self) -> bool {
+        let pending = self.pending_commands.iter().map(|pending| &pending.reply_to);
+        let open = pending.chain(self.waiting.iter().map(|waiting| &waiting.reply_to));
+        let mut open =
+            Vec::from_iter(open.filter_map(|one| if let ReplyTo::Command(id) = one { Some(id.0) } else { None }));
+        let known = self.control.iter().flat_map(|control| &control.commands);
+        let mut unanswered = Vec::from_iter(known.filter(|known| known.result.is_none()).map(|known| known.id.0));
+        open.sort_unstable();
+        unanswered.sort_unstable();
+        open == unanswered
     }
 
     fn are_commands_recorded(&self) -> bool {
+        let has_cseq = |open: &OpenRequest| {
+            open.is_past
+                || self.client.iter().any(|client| client.dialog.remote_cseq.order(open.cseq) == CSeqOrder::Seen)
+        };
         self.pending_commands.iter().filter(|pending| pending.service.changes_world()).all(|command| {
-            let has_cseq = command.open.is_past || self.dialog.remote_cseq.order(command.open.cseq) == CSeqOrder::Seen;
-            !command.open.is_query && has_cseq && command.request_id.0 < self.next_request_id
+            command.reply_to.request().is_none_or(|open| !open.is_query && has_cseq(open))
+                && command.request_id.0 < self.next_request_id
         })
     }
 
@@ -115,6 +128,28 @@ impl Session {
         self.pending_commands
             .iter()
             .all(|pending| ids.insert(pending.request_id.0) && !self.pbx.is_ours(pending.request_id))
+    }
+}
+
+fn first_violation<const N: usize>(invariants: [(bool, SessionViolation); N]) -> Result<(), SessionViolation> {
+    invariants.into_iter().find(|(holds, _)| !holds).map_or(Ok(()), |(_, violation)| Err(violation))
+}
+
+impl LyncClient {
+    fn check_invariants(&self) -> Result<(), SessionViolation> {
+        use SessionViolation as V;
+
+        let outbox = &self.outbox;
+        first_violation([
+            (self.monitors.len() <= MONITORS_MAX, V::OverLimit("monitors")),
+            // A route repair is queued even if the queue is full.
+            (outbox.waiting.len() <= WAITING_MAX + 1, V::OverLimit("outbox.waiting")),
+            (outbox.unanswered.len() <= UNANSWERED_MAX, V::OverLimit("outbox.unanswered")),
+            (self.are_cseqs_in_order(), V::CSeqOutOfOrder),
+            (outbox.lane != Lane::Idle || self.queued().next().is_none(), V::OutboxStalled),
+            (outbox.returned.is_none() || self.is_route_blocked(), V::ReturnedEventOvertaken),
+            (self.queued().all(|outgoing| self.is_wanted(outgoing)), V::EventWithoutMonitor),
+        ])
     }
 
     fn are_cseqs_in_order(&self) -> bool {

@@ -8,7 +8,7 @@ use lyncpin_protocol::sip::Message;
 use super::config::SessionConfig;
 use super::effect::{Effect, EndReason, NextHop};
 use super::input::Input;
-use super::{Context, Session};
+use super::{Context, LyncClient, Session};
 use crate::dialog::Refresh;
 use crate::dialog::outbox::{InFlight, Lane, Outgoing};
 use crate::dialog::session_timer::{Agreed, Refresher};
@@ -35,6 +35,22 @@ impl Session {
         !self.is_to_be_recorded && !self.is_to_be_confirmed
     }
 
+    /// Decides before a step whether it must be recorded. A keep-alive of an idle session, or its answer,
+    /// changes nothing that a restarted session needs.
+    pub(super) fn decide_whether_to_record(&mut self, now: Timestamp, input: &Input) {
+        let is_only_timer = matches!(input, Input::Tick) && now < self.deadline_of_others();
+        self.is_to_be_recorded = true;
+        self.is_to_be_confirmed = false;
+        if let Some(client) = &mut self.client
+            && client.is_idle_keepalive(input, is_only_timer)
+        {
+            self.is_to_be_recorded = false;
+            client.unrecorded += u32::from(is_only_timer);
+        }
+    }
+}
+
+impl LyncClient {
     /// The BYE of a node that has only a copy of the record. Its CSeq lies above every number that the owner may have
     /// used, also after a takeover that the copy has missed.
     pub fn bye_from_copy(&mut self, config: &SessionConfig) -> (Message, NextHop) {
@@ -57,24 +73,13 @@ impl Session {
         }
     }
 
-    /// Decides before a step whether it must be recorded. A keep-alive of an idle session, or its answer,
-    /// changes nothing that a restarted session needs.
-    pub(super) fn decide_whether_to_record(&mut self, now: Timestamp, input: &Input) {
-        let is_forgettable = self.is_idle_keepalive(now, input);
-        self.is_to_be_recorded = !is_forgettable;
-        self.is_to_be_confirmed = false;
-        if is_forgettable && matches!(input, Input::Tick) {
-            self.unrecorded += 1;
-        }
-    }
-
-    /// Whether the input only sends a keep-alive of an idle session, or answers one.
-    fn is_idle_keepalive(&self, now: Timestamp, input: &Input) -> bool {
+    /// Whether the input only sends a keep-alive of an idle session, or answers one. `is_only_timer`: no other deadline has passed.
+    fn is_idle_keepalive(&self, input: &Input, is_only_timer: bool) -> bool {
         if !self.outbox.is_quiet() {
             return false;
         }
         match (input, &self.outbox.lane) {
-            (Input::Tick, Lane::Idle) => self.unrecorded < UNRECORDED_MAX && now < self.deadline_of_others(),
+            (Input::Tick, Lane::Idle) => self.unrecorded < UNRECORDED_MAX && is_only_timer,
             (Input::Response { message }, Lane::InFlight(InFlight { cseq, outgoing: Outgoing::KeepAlive, .. })) => {
                 let Ok(answered) = message.headers.cseq() else { return false };
                 let is_accepted = answered.number == *cseq && matches!(message.status(), Some(200..=299));
@@ -114,7 +119,7 @@ fn interval_ms(config: &SessionConfig) -> Option<u64> {
 
 // Session refresh, if the gateway is the refresher (RFC 4028 §10): an UPDATE after half of the interval.
 
-impl Session {
+impl LyncClient {
     /// When to refresh. `None` while an event is being sent: if it has to be repeated under its number, that
     /// number must still be our latest one.
     pub(super) fn refresh_deadline(&self) -> Option<Timestamp> {

@@ -21,24 +21,30 @@ impl Session {
         if mutant(Mutant::AskedNotRecorded) {
             self.pending_commands.clear();
         }
+        if mutant(Mutant::CommandIdForgotten)
+            && let Some(control) = &mut self.control
+        {
+            control.commands.retain(|known| known.result.is_none());
+        }
+        let Some(client) = &mut self.client else { return };
         if mutant(Mutant::CSeqInMemory) {
-            self.outbox.lane = Lane::Idle;
-            self.outbox.unanswered.clear();
-            self.dialog.local_cseq = self.dialog.local_cseq.min(1);
+            client.outbox.lane = Lane::Idle;
+            client.outbox.unanswered.clear();
+            client.dialog.local_cseq = client.dialog.local_cseq.min(1);
         }
         if mutant(Mutant::PerNodeTransactionCache) {
-            self.answered = AnsweredRing::default();
+            client.answered = AnsweredRing::default();
         }
         if mutant(Mutant::DropEventAtTakeover) {
-            self.outbox.waiting.clear();
-            self.outbox.unanswered.clear();
-            self.outbox.lane = Lane::Idle;
-            self.reported_calls = self.calls.clone();
+            client.outbox.waiting.clear();
+            client.outbox.unanswered.clear();
+            client.outbox.lane = Lane::Idle;
+            client.reported_calls = self.calls.clone();
         }
         if mutant(Mutant::EventTwice)
-            && let Lane::InFlight(flight) = &self.outbox.lane
+            && let Lane::InFlight(flight) = &client.outbox.lane
         {
-            self.outbox.waiting.push_front(flight.outgoing.clone());
+            client.outbox.waiting.push_front(flight.outgoing.clone());
         }
     }
 }

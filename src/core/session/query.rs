@@ -18,13 +18,12 @@ use lyncpin_protocol::csta::{
 };
 use lyncpin_protocol::sip::Message;
 use lyncpin_protocol::sip::transaction::fingerprint;
-use serde::{Serialize, Serializer};
 
 use super::call::Call;
 use super::effect::{Effect, LinkFailed};
 use super::input::FlowId;
 use super::pbx::{Coverage, hide_trunk};
-use super::{Context, PendingCommand, Session, Waiting};
+use super::{Context, LyncClient, PendingCommand, Session, Waiting};
 use crate::dialog::transaction::{AnsweredRing, CSeqOrder, OpenRequest, RemoteCSeq};
 
 /// The queries so far. Not part of the record.
@@ -44,31 +43,7 @@ impl Queries {
     }
 }
 
-impl AsRef<OpenRequest> for PendingCommand {
-    fn as_ref(&self) -> &OpenRequest {
-        &self.open
-    }
-}
-
-impl AsRef<OpenRequest> for Waiting {
-    fn as_ref(&self) -> &OpenRequest {
-        &self.open
-    }
-}
-
-/// Serializes a list of open requests for the record: without the queries.
-pub(super) fn recorded<R: AsRef<OpenRequest> + Serialize, S: Serializer>(
-    requests: &[R],
-    serializer: S,
-) -> Result<S::Ok, S::Error> {
-    let is_recorded = |request: &&R| {
-        let open: &OpenRequest = request.as_ref();
-        !open.is_query
-    };
-    serializer.collect_seq(requests.iter().filter(is_recorded))
-}
-
-impl Session {
+impl LyncClient {
     /// Compares a CSeq number with those of all earlier requests, queries included.
     pub(super) fn order_of(&self, cseq: u32) -> CSeqOrder {
         match self.dialog.remote_cseq.order(cseq) {
@@ -81,12 +56,15 @@ impl Session {
     pub(super) fn highest_cseq(&self) -> u32 {
         self.dialog.remote_cseq.highest.max(self.queries.numbers.highest)
     }
+}
 
+impl Session {
     /// The last request was a query. `recorded`: the CSeq numbers before it. `has_changed`: the request has changed
     /// the record all the same, because any request shows that the client can be reached.
     pub(super) fn query_handled(&mut self, cseq: u32, recorded: RemoteCSeq, has_changed: bool, effects: &[Effect]) {
-        self.dialog.remote_cseq = recorded;
-        self.queries.numbers.see(cseq);
+        let Some(client) = &mut self.client else { return };
+        client.dialog.remote_cseq = recorded;
+        client.queries.numbers.see(cseq);
         self.is_to_be_recorded = has_changed;
         // It is answered from this session's state, or the phone system is asked.
         self.is_to_be_confirmed = !effects.is_empty();
@@ -115,8 +93,7 @@ impl Session {
 
     /// The queries without an answer.
     fn open_queries(&self) -> impl Iterator<Item = &OpenRequest> {
-        let pending = self.pending_commands.iter().map(|pending| &pending.open);
-        pending.chain(self.waiting.iter().map(|waiting| &waiting.open)).filter(|open| open.is_query)
+        self.open_requests().filter(|open| open.is_query)
     }
 }
 
@@ -174,7 +151,7 @@ impl OpenQueries {
 impl Session {
     /// Whether this is a snapshot that is not sent to the PBX. No command waits behind it.
     pub(super) fn is_answered_from_view(&self, service: &Service) -> bool {
-        matches!(service, Service::SnapshotDevice { .. } | Service::SnapshotCall { .. }) && !self.monitors.is_empty()
+        matches!(service, Service::SnapshotDevice { .. } | Service::SnapshotCall { .. }) && self.wants_monitor()
     }
 
     pub(super) fn serve_snapshot(&mut self, cx: Context<'_>, request: Waiting, effects: &mut Vec<Effect>) {
@@ -184,7 +161,7 @@ impl Session {
             Coverage::Failed => Outcome::Failed(Failure::resource_out_of_service()),
         };
         outcome.for_each_device_mut(|device| hide_trunk(&self.line, device));
-        self.answer_service(cx, &request.open, &request.namespace, outcome, effects);
+        self.answer_service(cx, &request.reply_to, &request.namespace, outcome, effects);
     }
 
     /// The coverage that a command depends on. A client can have a call's id from an earlier session.
@@ -193,7 +170,7 @@ impl Session {
         service
             .clone()
             .for_each_connection_mut(|connection| has_unknown_call |= !self.calls.contains(&connection.call));
-        if has_unknown_call && !self.monitors.is_empty() { self.coverage() } else { Coverage::Complete }
+        if has_unknown_call && self.wants_monitor() { self.coverage() } else { Coverage::Complete }
     }
 
     /// Answers from the session's own view, which matches the events sent to the client. A PBX may promise a

@@ -48,7 +48,7 @@ pub(crate) fn catch_up(local_device: &str, view: &Calls, actual: &Calls) -> Vec<
     events
 }
 
-fn is_up(state: LocalState) -> bool {
+pub(super) fn is_up(state: LocalState) -> bool {
     matches!(state, LocalState::Connected | LocalState::Hold)
 }
 

@@ -21,15 +21,47 @@ use lyncpin_protocol::sip::{Message, reason_of};
 use super::effect::{Effect, EndReason, Note};
 use super::input::FlowId;
 use super::service::features_body;
-use super::{Context, Session, deadline};
+use super::{Context, LyncClient, Pbx, ReplyTo, Session, Waiting, deadline};
 use crate::dialog::refusal::TryLater;
 use crate::dialog::session_timer::RequestedTimer;
 use crate::dialog::transaction::{AnswerBody, Answered, CSeqOrder, OpenRequest, RemoteCSeq, ReplyPath, Retransmission};
 use crate::dialog::{ALLOW, CSTA_TYPE, SUPPORTED, UNDERSTOOD, media};
+use crate::people::appearance::Appearance;
 
 impl Session {
     pub(super) fn on_request(&mut self, cx: Context<'_>, flow: FlowId, request: &Message, effects: &mut Vec<Effect>) {
-        let is_at_rest = self.unconfirmed.is_none() && self.outbox.is_at_rest();
+        let Self { client: Some(client), pending_commands, waiting, appearance, pbx, .. } = self else { return };
+        let is_at_rest = client.unconfirmed.is_none() && client.outbox.is_at_rest();
+        let recorded = client.dialog.remote_cseq;
+        let pending = pending_commands.iter_mut().map(|pending| &mut pending.reply_to);
+        let earlier = pending.chain(waiting.iter_mut().map(|waiting| &mut waiting.reply_to));
+        let mut earlier = Vec::from_iter(earlier.filter_map(ReplyTo::request_mut));
+        let Some(mut open) = client.admit(cx, flow, request, &mut earlier, effects) else { return };
+
+        let service = client.serve_method(cx, &mut open, request, (appearance, pbx), effects);
+        let (cseq, is_query) = (open.cseq, open.is_query);
+        if let Some((namespace, service)) = service {
+            let latest = cx.now.after_ms(cx.config.info_timeout_ms);
+            let until = deadline::of(request, cx.now).map_or(latest, |deadline| deadline.min(latest));
+            self.serve(cx, Waiting { reply_to: ReplyTo::Request(open), namespace, service, until }, effects);
+        }
+        self.flush_events(cx, effects);
+        if is_query {
+            self.query_handled(cseq, recorded, !is_at_rest, effects);
+        }
+    }
+}
+
+impl LyncClient {
+    /// Applies the rows of the table up to the CSeq. `earlier`: the requests without a response. `None`: it is not new.
+    fn admit(
+        &mut self,
+        cx: Context<'_>,
+        flow: FlowId,
+        request: &Message,
+        earlier: &mut [&mut OpenRequest],
+        effects: &mut Vec<Effect>,
+    ) -> Option<OpenRequest> {
         // Any request of the dialog shows that the 200 was received, because an INFO may overtake the ACK. A
         // CANCEL does not show it.
         let is_invite = request.method() == Some("INVITE");
@@ -37,92 +69,83 @@ impl Session {
             self.unconfirmed = None;
         }
         if request.method() == Some("ACK") {
-            return;
+            return None;
         }
 
-        let Ok(open) = OpenRequest::of(flow, request) else { return };
+        let open = OpenRequest::of(flow, request).ok()?;
         if request.method() != Some(open.method.as_str()) {
             // RFC 3261 §8.1.1.5: the method in CSeq is the request's.
             let response = self.dialog.answer(&open, 400, reason_of(400), cx.config, None);
             effects.push(reply(&open, response));
-            return;
+            return None;
         }
         if self.dialog.is_given_up_by(request) {
             // The session actor then routes this INVITE again: it begins another dialog.
             effects.push(Effect::End(EndReason::Superseded));
-            return;
+            return None;
         }
         if open.method == "CANCEL" {
-            return self.on_cancel(cx, &open, request, effects);
+            self.on_cancel(cx, &open, request, effects);
+            return None;
         }
         if self.is_merged(&open, request) {
             let response = self.dialog.answer(&open, 482, reason_of(482), cx.config, None);
             effects.push(reply(&open, response));
-            return;
+            return None;
         }
-        if self.answer_repeated(cx, &open, request, effects) {
-            return;
+        if self.answer_repeated(cx, &open, request, earlier, effects) {
+            return None;
         }
 
-        let recorded = self.dialog.remote_cseq;
-        if !self.take_cseq(cx, &open, effects) {
-            return;
+        if !self.take_cseq(cx, &open, earlier, effects) {
+            return None;
         }
         if is_invite {
             self.dialog.invite_branch = branch(request);
         }
-        self.client_is_reachable();
-
-        let refused = unknown_extension(request);
-        if !refused.is_empty() {
-            let mut response = self.dialog.answer(&open, 420, reason_of(420), cx.config, None);
-            response.headers.push("Unsupported", refused.join(", "));
-            self.respond(&open, response, effects);
-            return self.flush_events(cx, effects);
-        }
-
-        let cseq = open.cseq;
-        let is_query = self.serve_method(cx, open, request, effects);
-        self.flush_events(cx, effects);
-        if is_query {
-            self.query_handled(cseq, recorded, !is_at_rest, effects);
-        }
+        self.note_reachable();
+        Some(open)
     }
 
-    /// Serves a new request that has passed all checks. Returns whether it is a query, which is not recorded.
+    /// Serves a new request, and marks it if it is a query. Returns its CSTA service with the namespace, if it has one.
     fn serve_method(
         &mut self,
         cx: Context<'_>,
-        open: OpenRequest,
+        open: &mut OpenRequest,
         request: &Message,
+        phone: (&Appearance, &Pbx),
         effects: &mut Vec<Effect>,
-    ) -> bool {
+    ) -> Option<(String, Service)> {
+        let refused = unknown_extension(request);
         match open.method.as_str() {
+            _ if !refused.is_empty() => {
+                let mut response = self.dialog.answer(open, 420, reason_of(420), cx.config, None);
+                response.headers.push("Unsupported", refused.join(", "));
+                self.respond(open, response, effects);
+            }
             "INFO" => return self.on_info(cx, open, request, effects),
-            "INVITE" | "UPDATE" => self.on_refresh(cx, &open, request, effects),
+            "INVITE" | "UPDATE" => self.on_refresh(cx, open, request, phone, effects),
             "BYE" => {
-                let response = self.dialog.answer(&open, 200, reason_of(200), cx.config, None);
-                self.respond(&open, response, effects);
+                self.respond_with(cx, open, 200, effects);
                 effects.push(Effect::End(EndReason::SignedOut));
             }
             "OPTIONS" => {
-                let open = OpenRequest { is_query: cx.config.cseq_tolerant, ..open };
-                let mut response = self.dialog.answer(&open, 200, reason_of(200), cx.config, None);
+                open.is_query = cx.config.cseq_tolerant;
+                let mut response = self.dialog.answer(open, 200, reason_of(200), cx.config, None);
                 response.headers.push("Accept", CSTA_TYPE);
                 response.headers.push("Allow", ALLOW);
                 response.headers.push("Supported", SUPPORTED);
-                self.respond(&open, response, effects);
-                return open.is_query;
+                self.respond(open, response, effects);
             }
             // Never answered, by their definition.
             "BENOTIFY" => {}
             _ => {
-                let mut response = self.dialog.answer(&open, 405, reason_of(405), cx.config, None);
+                let mut response = self.dialog.answer(open, 405, reason_of(405), cx.config, None);
                 response.headers.push("Allow", ALLOW);
-                self.respond(&open, response, effects);
+                self.respond(open, response, effects);
             }
         }
-        false
+        None
     }
 
     /// Handles a retransmission; true if `request` is one. If the first copy was answered, the same response is
@@ -133,10 +156,11 @@ impl Session {
         cx: Context<'_>,
         open: &OpenRequest,
         request: &Message,
+        earlier: &mut [&mut OpenRequest],
         effects: &mut Vec<Effect>,
     ) -> bool {
         let is_gone = open.flow == FlowId::GONE;
-        if let Some(earlier) = self.open_requests().find(|earlier| earlier.is_repeated_by(open)) {
+        if let Some(earlier) = earlier.iter_mut().find(|earlier| earlier.is_repeated_by(open)) {
             if !is_gone {
                 earlier.on_retransmission(open);
             }
@@ -176,14 +200,15 @@ impl Session {
         true
     }
 
-    fn open_requests(&mut self) -> impl Iterator<Item = &mut OpenRequest> {
-        let pending = self.pending_commands.iter_mut().map(|pending| &mut pending.open);
-        pending.chain(self.waiting.iter_mut().map(|waiting| &mut waiting.open))
-    }
-
     /// Checks the CSeq number. RFC 3261 §12.2.2 requires 500 for a lower one. Dialogs over several flows and
     /// pidgin-sipe send lower ones, which `cseq_tolerant` accepts.
-    fn take_cseq(&mut self, cx: Context<'_>, open: &OpenRequest, effects: &mut Vec<Effect>) -> bool {
+    fn take_cseq(
+        &mut self,
+        cx: Context<'_>,
+        open: &OpenRequest,
+        earlier: &mut [&mut OpenRequest],
+        effects: &mut Vec<Effect>,
+    ) -> bool {
         let seen = self.highest_cseq();
         let order = self.order_of(open.cseq);
         let accepted = match order {
@@ -208,7 +233,7 @@ impl Session {
                 self.dialog.remote_cseq = RemoteCSeq::starting_at(open.cseq);
                 self.answered.become_past();
                 self.queries.become_past();
-                for earlier in self.open_requests() {
+                for earlier in earlier {
                     earlier.is_past = true;
                     // If a query were repeated now, its number would be taken for that of a new request.
                     earlier.is_query = false;
@@ -235,7 +260,14 @@ impl Session {
 
     /// Session refresh (RFC 4028) and route repair (MS-SIPRE 3.7.5): 200 with the session timer, and with the
     /// system status if requested.
-    fn on_refresh(&mut self, cx: Context<'_>, open: &OpenRequest, request: &Message, effects: &mut Vec<Effect>) {
+    fn on_refresh(
+        &mut self,
+        cx: Context<'_>,
+        open: &OpenRequest,
+        request: &Message,
+        (appearance, pbx): (&Appearance, &Pbx),
+        effects: &mut Vec<Effect>,
+    ) {
         if let Some(response) = interval_too_short(cx, open, request) {
             self.respond(open, response, effects);
             return;
@@ -251,7 +283,7 @@ impl Session {
                 }
             }
         };
-        if let Err(refusal) = cx.config.user_index.may_keep(&self.appearance) {
+        if let Err(refusal) = cx.config.user_index.may_keep(appearance) {
             let mut response = self.dialog.answer(open, refusal.status(), reason_of(refusal.status()), cx.config, None);
             response.headers.push("Warning", warning(cx, refusal.name()));
             self.respond(open, response, effects);
@@ -265,7 +297,7 @@ impl Session {
             return;
         }
 
-        let body = status.map(|namespace| self.status_body(cx, &namespace));
+        let body = status.map(|namespace| pbx.status_body(cx, &namespace));
         let response = self.dialog.accept(open, &record_routes(request), cx.config, body.as_deref());
         self.remember(open, 200, body.map_or(AnswerBody::None, AnswerBody::Xml));
         effects.push(reply(open, response));
@@ -291,59 +323,44 @@ impl Session {
         }
     }
 
-    /// True: it is a query that leaves no trace in the record.
+    /// Returns the service in an INFO with its namespace, or else answers it.
     fn on_info(
         &mut self,
         cx: Context<'_>,
-        mut open: OpenRequest,
+        open: &mut OpenRequest,
         request: &Message,
         effects: &mut Vec<Effect>,
-    ) -> bool {
+    ) -> Option<(String, Service)> {
         if media::is_ignored(request) {
-            let response = self.dialog.answer(&open, 200, reason_of(200), cx.config, None);
-            self.respond(&open, response, effects);
-            return false;
+            self.respond_with(cx, open, 200, effects);
+            return None;
         }
         if let Some(accepted) = media::unreadable(request) {
-            let response = self.unsupported_media(cx, &open, accepted);
-            self.respond(&open, response, effects);
-            return false;
+            let response = self.unsupported_media(cx, open, accepted);
+            self.respond(open, response, effects);
+            return None;
         }
 
-        let document = match decode(&request.body) {
-            Ok(document) => document,
+        match decode(&request.body).map(|document| (document.namespace.to_string(), document.payload)) {
+            Ok((namespace, Payload::Service(service))) => {
+                open.is_query = cx.config.cseq_tolerant && service.is_query();
+                return Some((namespace, service));
+            }
+            // A client's answer to one of our services only needs the 200.
+            Ok((_, Payload::Outcome(_))) => self.respond_with(cx, open, 200, effects),
+            Ok((namespace, Payload::Event(_) | Payload::Unknown { .. })) => {
+                self.answer_service(cx, open, &namespace, Outcome::Failed(Failure::service_not_supported()), effects);
+            }
             Err(XmlError::Missing { namespace, .. } | XmlError::Invalid { namespace, .. }) => {
-                let failure = Failure::invalid_parameter_value();
-                self.answer_service(cx, &open, &namespace, Outcome::Failed(failure), effects);
-                return false;
+                self.answer_service(cx, open, &namespace, Outcome::Failed(Failure::invalid_parameter_value()), effects);
             }
             Err(error) => {
                 effects.push(Effect::Note(Note::BadBody));
-                let response = self.bad_body(cx, &open, &error.to_string());
-                self.respond(&open, response, effects);
-                return false;
-            }
-        };
-
-        let namespace = document.namespace.to_string();
-        match document.payload {
-            Payload::Service(service) => {
-                let is_query = cx.config.cseq_tolerant && service.is_query();
-                open.is_query = is_query;
-                self.serve(cx, open, namespace, service, deadline::of(request, cx.now), effects);
-                return is_query;
-            }
-            // A client's answer to one of our services only needs the 200.
-            Payload::Outcome(_) => {
-                let response = self.dialog.answer(&open, 200, reason_of(200), cx.config, None);
-                self.respond(&open, response, effects);
-            }
-            Payload::Event(_) | Payload::Unknown { .. } => {
-                let failure = Failure::service_not_supported();
-                self.answer_service(cx, &open, &namespace, Outcome::Failed(failure), effects);
+                let response = self.bad_body(cx, open, &error.to_string());
+                self.respond(open, response, effects);
             }
         }
-        false
+        None
     }
 
     /// Sends 200 with the outcome as body. CSTA outcomes, failures included, are part of the final response.
@@ -359,6 +376,11 @@ impl Session {
         let response = self.dialog.answer(open, 200, reason_of(200), cx.config, Some(&xml));
         self.remember(open, 200, AnswerBody::Xml(xml));
         effects.push(reply(open, response));
+    }
+
+    pub(super) fn respond_with(&mut self, cx: Context<'_>, open: &OpenRequest, status: u16, effects: &mut Vec<Effect>) {
+        let response = self.dialog.answer(open, status, reason_of(status), cx.config, None);
+        self.respond(open, response, effects);
     }
 
     /// Sends a final response, and keeps it without its body.

@@ -8,17 +8,19 @@
 //! | does not show it after that time | a CSTA failure |
 //! | does not show it, and is from another server | 504, because a server that hangs may still carry it out |
 //! | looks the same either way, or is not available | 504, because the result is not known |
+//!
+//! For a command of the phone page, [`CommandResult::Unknown`] takes the place of 504.
 
 use lyncpin_cluster::mutant::{Mutant, mutant};
 use lyncpin_protocol::csta::{ConnectionId, DeviceRef, Failure, LocalState, Outcome, Service};
-use lyncpin_protocol::sip::reason_of;
 
 use super::call::Call;
+use super::command::CommandResult;
 use super::effect::{CommandError, Effect, Note, RequestId};
 use super::pbx::Snapshot;
 use super::reconcile::cleared;
 use super::service::{is_about_no_call, note_failure, refusal};
-use super::{Context, PendingCommand, Session};
+use super::{Context, PendingCommand, ReplyTo, Session};
 use crate::numbers::dial_plan::Origin;
 
 /// How long a command may still be on its way to the PBX, or unread in its socket, after the link was lost.
@@ -185,9 +187,9 @@ impl Session {
                     let was_answered = self.pbx.failed_without_reason == Some(pending.request_id);
                     let failure = if was_answered { Failure::generic() } else { Failure::resource_out_of_service() };
                     let failure = refusal(&pending.service, failure, effects);
-                    self.answer_service(cx, &pending.open, &pending.namespace, failure, effects);
+                    self.answer_service(cx, &pending.reply_to, &pending.namespace, failure, effects);
                 }
-                Resolution::Undecided => self.answer_504(cx, &pending, effects),
+                Resolution::Undecided => self.answer_unknown(cx, &pending, effects),
             }
         }
     }
@@ -222,7 +224,7 @@ impl Session {
                 self.end_call(cx, &pending, &call, effects);
             }
             None if snapshot.is_silent => self.pending_commands.push(pending),
-            None => self.answer_504(cx, &pending, effects),
+            None => self.answer_unknown(cx, &pending, effects),
         }
     }
 
@@ -234,7 +236,7 @@ impl Session {
             return None;
         };
         let call = self.name_of(&connection.call);
-        if self.pbx.is_link_silent || self.monitors.is_empty() || !self.calls.contains(&call) {
+        if self.pbx.is_link_silent || !self.wants_monitor() || !self.calls.contains(&call) {
             return None;
         }
         Some(call)
@@ -247,7 +249,7 @@ impl Session {
             _ => Outcome::ClearConnection,
         };
         effects.push(Effect::Note(Note::Resolved { service: pending.service.name(), resolution: "done" }));
-        self.answer_service(cx, &pending.open, &pending.namespace, outcome, effects);
+        self.answer_service(cx, &pending.reply_to, &pending.namespace, outcome, effects);
         self.pbx.on_call_end(call);
         let event = cleared(call, &self.line, &self.line, LocalState::Null);
         self.report(cx, event, effects);
@@ -294,7 +296,7 @@ impl Session {
             self.pending_commands.extract_if(.., |pending| !pending.service.changes_world()).collect();
         for mut pending in queries {
             if self.pbx.is_ready() && is_about_no_call(&pending.service) {
-                pending.request_id = self.next_request_id(cx, &pending.open);
+                pending.request_id = self.next_request_id(cx, &pending.reply_to);
                 pending.is_unresolved = false;
                 let deadline = cx.now.after_ms(cx.config.request_timeout_ms);
                 effects.push(Effect::Invoke {
@@ -315,7 +317,7 @@ impl Session {
         let unresolved: Vec<PendingCommand> =
             self.pending_commands.extract_if(.., |pending| pending.is_unresolved).collect();
         for pending in unresolved {
-            self.answer_504(cx, &pending, effects);
+            self.answer_unknown(cx, &pending, effects);
         }
     }
 
@@ -327,22 +329,25 @@ impl Session {
         }
         let is_placing = |pending: &mut PendingCommand| pending.is_unresolved && pending.number().is_some();
         for pending in self.pending_commands.extract_if(.., is_placing).collect::<Vec<_>>() {
-            self.answer_504(cx, &pending, effects);
+            self.answer_unknown(cx, &pending, effects);
         }
     }
 
     /// Answers that the result is not known. A CSTA failure would mean that the command was not carried out.
-    fn answer_504(&mut self, cx: Context<'_>, pending: &PendingCommand, effects: &mut Vec<Effect>) {
+    fn answer_unknown(&mut self, cx: Context<'_>, pending: &PendingCommand, effects: &mut Vec<Effect>) {
         note_failure(&pending.service, CommandError::Unanswered, effects);
-        let response = self.dialog.answer(&pending.open, 504, reason_of(504), cx.config, None);
-        self.respond(&pending.open, response, effects);
+        match (&pending.reply_to, &mut self.client) {
+            (ReplyTo::Request(open), Some(client)) => client.respond_with(cx, open, 504, effects),
+            (ReplyTo::Request(_), None) => {}
+            (ReplyTo::Command(id), _) => self.answer_command(*id, CommandResult::Unknown, effects),
+        }
     }
 
     pub(super) fn tick_pending(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
         let due: Vec<PendingCommand> =
             self.pending_commands.extract_if(.., |pending| cx.now >= pending.answer_by).collect();
         for pending in &due {
-            self.answer_504(cx, pending, effects);
+            self.answer_unknown(cx, pending, effects);
         }
         if !due.is_empty() {
             self.replay_early(cx, effects);

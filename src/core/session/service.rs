@@ -1,4 +1,4 @@
-//! Services of the client: answered by the session, or sent to the PBX, whose outcome is translated.
+//! Services of the user: answered by the session, or sent to the PBX, whose outcome is translated.
 //!
 //! Services for the PBX wait in order until the link is ready, and are refused after their deadline. If the answer to a
 //! command is lost, the command is not sent again: its INFO stays open while `resolve` derives the result.
@@ -6,17 +6,17 @@
 use lyncpin_protocol::csta::{
     ConnectionId, FORWARDING_TYPES, Failure, Features, MonitorObject, Outcome, Payload, Service,
 };
-use lyncpin_protocol::id::Timestamp;
 use lyncpin_protocol::sip::reason_of;
 
-use super::call::CALLS_MAX;
+use super::call::{CALLS_MAX, Calls};
+use super::command::CommandResult;
 use super::effect::{CommandError, Effect, LinkFailed, Note, RequestId};
 use super::pbx::{Coverage, hide_trunk};
 use super::query::no_such_call;
 use super::request::{reply, xml};
-use super::{Context, MONITORS_MAX, Monitor, PendingCommand, Session, Waiting};
+use super::{Context, MONITORS_MAX, Monitor, Pbx, PendingCommand, ReplyTo, Session, Waiting};
 use crate::dialog::refusal::TryLater;
-use crate::dialog::transaction::{AnswerBody, OpenRequest};
+use crate::dialog::transaction::AnswerBody;
 use crate::numbers::dial_plan::Origin;
 use crate::numbers::tel::Tel;
 
@@ -24,76 +24,101 @@ use crate::numbers::tel::Tel;
 pub const PBX_CALL_IDS_MAX: usize = 4 * CALLS_MAX;
 
 impl Session {
-    /// Handles one CSTA service of the client. The outcome is sent in the 200 to `open`, now or when the PBX
-    /// has answered. After `deadline` the service is not sent to the PBX.
-    pub(super) fn serve(
-        &mut self,
-        cx: Context<'_>,
-        open: OpenRequest,
-        namespace: String,
-        service: Service,
-        deadline: Option<Timestamp>,
-        effects: &mut Vec<Effect>,
-    ) {
-        let until = cx.now.after_ms(cx.config.info_timeout_ms).min(deadline.unwrap_or(Timestamp(u64::MAX)));
-        self.serve_by(cx, Waiting { open, namespace, service, until }, effects);
-    }
-
-    fn serve_by(&mut self, cx: Context<'_>, request: Waiting, effects: &mut Vec<Effect>) {
-        let Waiting { open, namespace, service, .. } = &request;
+    /// Handles one CSTA service of the user. It is answered now, or when the PBX has answered.
+    pub(super) fn serve(&mut self, cx: Context<'_>, request: Waiting, effects: &mut Vec<Effect>) {
+        let Waiting { reply_to, namespace, service, .. } = &request;
         match service {
             Service::RequestSystemStatus { .. } => {
-                let body = self.status_body(cx, namespace);
-                let response = self.dialog.answer(open, 200, reason_of(200), cx.config, Some(&body));
-                self.remember(open, 200, AnswerBody::Xml(body));
-                effects.push(reply(open, response));
+                self.answer_service(cx, reply_to, namespace, self.pbx.status(cx), effects);
             }
             Service::GetCstaFeatures { .. } => self.serve_features(cx, request, effects),
-            Service::SystemStatus { .. } => self.answer_service(cx, open, namespace, Outcome::SystemStatus, effects),
+            Service::SystemStatus { .. } => {
+                self.answer_service(cx, reply_to, namespace, Outcome::SystemStatus, effects)
+            }
             Service::SystemRegister => {
                 let outcome = Outcome::SystemRegister { register_id: self.id.to_string() };
-                self.answer_service(cx, open, namespace, outcome, effects);
+                self.answer_service(cx, reply_to, namespace, outcome, effects);
             }
             Service::MonitorStart { .. } => self.monitor_start(cx, request, effects),
-            Service::MonitorStop { xref } => self.monitor_stop(cx, open, namespace, xref, effects),
+            Service::MonitorStop { xref } => self.monitor_stop(cx, reply_to, namespace, xref, effects),
             _ if self.is_answered_from_view(service) => self.serve_snapshot(cx, request, effects),
             _ => self.put_to_pbx(cx, request, effects),
         }
     }
 
-    pub(crate) fn status_body(&self, cx: Context<'_>, namespace: &str) -> String {
-        let system_status = if self.pbx.is_down_longer_than(cx.config.status_grace_ms, cx.now) {
-            "partiallyDisabled"
-        } else {
-            "normal"
-        };
-        xml(&Payload::Outcome(Outcome::RequestSystemStatus { system_status: system_status.into() }), namespace)
+    pub(super) fn answer_service(
+        &mut self,
+        cx: Context<'_>,
+        reply_to: &ReplyTo,
+        namespace: &str,
+        outcome: Outcome,
+        effects: &mut Vec<Effect>,
+    ) {
+        match (reply_to, &mut self.client) {
+            (ReplyTo::Request(open), Some(client)) => client.answer_service(cx, open, namespace, outcome, effects),
+            (ReplyTo::Request(_), None) => {}
+            (ReplyTo::Command(id), _) => self.answer_command(*id, outcome.into(), effects),
+        }
+    }
+
+    /// Refuses a service that has not reached the PBX by its deadline.
+    pub(super) fn refuse_as_late(&mut self, cx: Context<'_>, request: &Waiting, effects: &mut Vec<Effect>) {
+        match request.reply_to {
+            ReplyTo::Request(_) => self.refuse_here(cx, request, Failure::resource_out_of_service(), effects),
+            ReplyTo::Command(id) => {
+                effects.push(refused_here(&request.service));
+                self.answer_command(id, CommandResult::Late, effects);
+            }
+        }
+    }
+
+    fn refuse_here(&mut self, cx: Context<'_>, request: &Waiting, failure: Failure, effects: &mut Vec<Effect>) {
+        effects.push(refused_here(&request.service));
+        let failure = refusal(&request.service, failure, effects);
+        self.answer_service(cx, &request.reply_to, &request.namespace, failure, effects);
+    }
+
+    fn refuse_as_too_many(&mut self, cx: Context<'_>, request: &Waiting, effects: &mut Vec<Effect>) {
+        effects.push(refused_here(&request.service));
+        note_failure(&request.service, CommandError::TooManyOpen, effects);
+        match (&request.reply_to, &mut self.client) {
+            (ReplyTo::Request(open), Some(client)) => {
+                client.respond(open, TryLater::TooManyOpen.response(cx.config, open), effects);
+            }
+            (ReplyTo::Request(_), None) => {}
+            (ReplyTo::Command(id), _) => self.answer_command(*id, CommandResult::Busy, effects),
+        }
+    }
+
+    /// The number of the client's monitors. A watch counts as one.
+    pub fn monitors_count(&self) -> usize {
+        self.client.as_ref().map_or(1, |client| client.monitors.len())
     }
 
     fn monitor_start(&mut self, cx: Context<'_>, request: Waiting, effects: &mut Vec<Effect>) {
-        let Waiting { open, namespace, service, until } = request;
+        let Waiting { reply_to, namespace, service, until } = request;
         let Service::MonitorStart { object: MonitorObject::Device(device), .. } = service else {
             let failure = Outcome::Failed(Failure::invalid_monitor_object());
-            return self.answer_service(cx, &open, &namespace, failure, effects);
+            return self.answer_service(cx, &reply_to, &namespace, failure, effects);
         };
         if !self.is_own(cx, &device) {
             let failure = Outcome::Failed(Failure::invalid_device_id());
-            return self.answer_service(cx, &open, &namespace, failure, effects);
+            return self.answer_service(cx, &reply_to, &namespace, failure, effects);
         }
-        if self.monitors.len() >= MONITORS_MAX {
+        if self.monitors_count() >= MONITORS_MAX {
             let failure = Outcome::Failed(Failure::object_monitor_limit_exceeded());
-            return self.answer_service(cx, &open, &namespace, failure, effects);
+            return self.answer_service(cx, &reply_to, &namespace, failure, effects);
         }
 
         // The client compares strings, so its events use its own spelling of the line.
-        if self.monitors.is_empty() && self.calls.is_empty() {
+        if !self.wants_monitor() && self.calls.is_empty() {
             self.line.clone_from(&device);
         }
         if self.pbx.is_down() || self.pbx.is_monitored() {
-            self.grant_monitor(cx, &open, namespace, effects);
+            self.grant_monitor(cx, &reply_to, namespace, effects);
         } else {
             let service = Service::MonitorStart { object: MonitorObject::Device(device), line: None };
-            self.wait(cx, Waiting { open, namespace, service, until }, effects);
+            self.wait(cx, Waiting { reply_to, namespace, service, until }, effects);
             self.sync_if_needed(cx, effects);
         }
     }
@@ -102,20 +127,21 @@ impl Session {
     pub(super) fn grant_monitor(
         &mut self,
         cx: Context<'_>,
-        open: &OpenRequest,
+        reply_to: &ReplyTo,
         namespace: String,
         effects: &mut Vec<Effect>,
     ) {
-        let xref = format!("{}{:02x}", self.id, self.next_xref);
-        self.next_xref += 1;
-        if self.monitors.is_empty() {
-            self.reported_calls = Default::default();
-            self.start_keepalive(cx);
+        let Some(client) = &mut self.client else { return };
+        let xref = format!("{}{:02x}", self.id, client.next_xref);
+        client.next_xref += 1;
+        if client.monitors.is_empty() {
+            client.reported_calls = Calls::default();
+            client.start_keepalive(cx);
         }
-        self.monitors.push(Monitor { xref: xref.clone(), namespace: namespace.clone() });
+        client.monitors.push(Monitor { xref: xref.clone(), namespace: namespace.clone() });
         self.answer_service(
             cx,
-            open,
+            reply_to,
             &namespace,
             Outcome::MonitorStart { xref: xref.clone(), existing_calls: Some(false) },
             effects,
@@ -126,19 +152,20 @@ impl Session {
     fn monitor_stop(
         &mut self,
         cx: Context<'_>,
-        open: &OpenRequest,
+        reply_to: &ReplyTo,
         namespace: &str,
         xref: &str,
         effects: &mut Vec<Effect>,
     ) {
-        let Some(at) = self.monitors.iter().position(|monitor| monitor.xref == xref) else {
+        let Some(client) = &mut self.client else { return };
+        let Some(at) = client.monitors.iter().position(|monitor| monitor.xref == xref) else {
             let failure = Outcome::Failed(Failure::invalid_monitor_cross_ref_id());
-            return self.answer_service(cx, open, namespace, failure, effects);
+            return self.answer_service(cx, reply_to, namespace, failure, effects);
         };
-        self.monitors.remove(at);
-        self.drop_events_of(xref);
-        self.answer_service(cx, open, namespace, Outcome::MonitorStop, effects);
-        if self.monitors.is_empty() {
+        client.monitors.remove(at);
+        client.drop_events_of(xref);
+        self.answer_service(cx, reply_to, namespace, Outcome::MonitorStop, effects);
+        if !self.wants_monitor() {
             self.stop_pbx_monitor(cx, effects);
         }
     }
@@ -153,42 +180,35 @@ impl Session {
             return self.wait(cx, request, effects);
         }
 
-        let Waiting { open, namespace, service, until } = request;
-        if self.pbx.is_down() || coverage == Coverage::Failed || cx.now >= until {
-            effects.push(refused_here(&service));
-            let failure = refusal(&service, Failure::resource_out_of_service(), effects);
-            return self.answer_service(cx, &open, &namespace, failure, effects);
+        if cx.now >= request.until {
+            return self.refuse_as_late(cx, &request, effects);
+        }
+        if self.pbx.is_down() || coverage == Coverage::Failed {
+            return self.refuse_here(cx, &request, Failure::resource_out_of_service(), effects);
         }
         if self.pending_commands.len() >= cx.config.open_max {
-            effects.push(refused_here(&service));
-            note_failure(&service, CommandError::TooManyOpen, effects);
-            return self.respond(&open, TryLater::TooManyOpen.response(cx.config, &open), effects);
+            return self.refuse_as_too_many(cx, &request, effects);
         }
 
-        let request_id = self.next_request_id(cx, &open);
-        match self.with_pbx_ids(cx, service.clone(), request_id) {
-            Ok(translated) => {
-                self.note_repeatable(request_id, service);
-                let service = translated;
-                let deadline = cx.now.after_ms(cx.config.request_timeout_ms).min(until);
-                effects.push(Effect::Invoke { request_id, service: service.clone(), deadline });
-                self.pending_commands.push(PendingCommand {
-                    request_id,
-                    open,
-                    namespace,
-                    service,
-                    answer_by: until,
-                    is_unresolved: false,
-                    found: None,
-                    missed_at: None,
-                });
-            }
-            Err(failure) => {
-                effects.push(refused_here(&service));
-                let failure = refusal(&service, failure, effects);
-                self.answer_service(cx, &open, &namespace, failure, effects);
-            }
-        }
+        let request_id = self.next_request_id(cx, &request.reply_to);
+        let service = match self.with_pbx_ids(cx, request.service.clone(), request_id) {
+            Ok(translated) => translated,
+            Err(failure) => return self.refuse_here(cx, &request, failure, effects),
+        };
+        let Waiting { reply_to, namespace, service: requested, until } = request;
+        self.note_repeatable(request_id, requested);
+        let deadline = cx.now.after_ms(cx.config.request_timeout_ms).min(until);
+        effects.push(Effect::Invoke { request_id, service: service.clone(), deadline });
+        self.pending_commands.push(PendingCommand {
+            request_id,
+            reply_to,
+            namespace,
+            service,
+            answer_by: until,
+            is_unresolved: false,
+            found: None,
+            missed_at: None,
+        });
     }
 
     /// A command that names no call needs no particular server.
@@ -208,10 +228,10 @@ impl Session {
         let is_only_one = matches!(&self.pending_commands[..], [pending] if pending.request_id == request_id && !pending.is_unresolved);
         if is_only_one
             && let Some(at) = self.pbx.repeatable.iter().position(|(open, _)| *open == request_id)
-            && let Some(PendingCommand { open, namespace, answer_by: until, .. }) = self.pending_commands.pop()
+            && let Some(PendingCommand { reply_to, namespace, answer_by: until, .. }) = self.pending_commands.pop()
         {
             let (_, service) = self.pbx.repeatable.remove(at);
-            self.waiting.insert(0, Waiting { open, namespace, service, until });
+            self.waiting.insert(0, Waiting { reply_to, namespace, service, until });
             return true;
         }
         false
@@ -220,10 +240,7 @@ impl Session {
     /// Queues a request until the link is ready. Its deadline stays the same, however often it is queued.
     pub(super) fn wait(&mut self, cx: Context<'_>, request: Waiting, effects: &mut Vec<Effect>) {
         if self.waiting.len() >= cx.config.open_max {
-            effects.push(refused_here(&request.service));
-            note_failure(&request.service, CommandError::TooManyOpen, effects);
-            let response = TryLater::TooManyOpen.response(cx.config, &request.open);
-            return self.respond(&request.open, response, effects);
+            return self.refuse_as_too_many(cx, &request, effects);
         }
         self.waiting.push(request);
     }
@@ -231,16 +248,14 @@ impl Session {
     /// The link's state changed: serve what waited, in order.
     pub(super) fn serve_waiting(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
         for waiting in std::mem::take(&mut self.waiting) {
-            self.serve_by(cx, waiting, effects);
+            self.serve(cx, waiting, effects);
         }
     }
 
     pub(super) fn tick_waiting(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
         let due: Vec<Waiting> = self.waiting.extract_if(.., |waiting| cx.now >= waiting.until).collect();
         for waiting in due {
-            effects.push(refused_here(&waiting.service));
-            let failure = refusal(&waiting.service, Failure::resource_out_of_service(), effects);
-            self.answer_service(cx, &waiting.open, &waiting.namespace, failure, effects);
+            self.refuse_as_late(cx, &waiting, effects);
         }
     }
 
@@ -338,7 +353,7 @@ impl Session {
         let Some(at) = self.pending_commands.iter().position(|pending| pending.request_id == request_id) else {
             return;
         };
-        if self.pending_commands[at].open.is_query {
+        if self.pending_commands[at].reply_to.is_query() {
             let pending = self.pending_commands.remove(at);
             return self.on_query_completed(cx, &pending, result, effects);
         }
@@ -382,7 +397,7 @@ impl Session {
             Err(LinkFailed::NotSent | LinkFailed::Lost | LinkFailed::TimedOut) => {
                 let pending = self.pending_commands.remove(at);
                 let failure = refusal(&pending.service, Failure::resource_out_of_service(), effects);
-                self.answer_service(cx, &pending.open, &pending.namespace, failure, effects);
+                self.answer_service(cx, &pending.reply_to, &pending.namespace, failure, effects);
             }
         }
         self.replay_early(cx, effects);
@@ -400,7 +415,7 @@ impl Session {
     ) {
         if let Service::GetCstaFeatures { .. } = pending.service {
             let of_phone = if let Outcome::GetCstaFeatures { features } = &outcome { Some(features) } else { None };
-            return self.answer_features(cx, &pending.open, &pending.namespace, of_phone, effects);
+            return self.answer_features(cx, &pending.reply_to, &pending.namespace, of_phone, effects);
         }
         let outcome = match outcome {
             // The PBX sends the list later or never, and not to this client.
@@ -418,8 +433,17 @@ impl Session {
         if let (Outcome::SetDoNotDisturb, Service::SetDoNotDisturb { on, .. }) = (&outcome, &pending.service) {
             self.is_do_not_disturb = *on;
         }
+        // Not every phone system confirms a forwarding with an event.
+        if let (Outcome::SetForwarding, Service::SetForwarding { forwarding_type, activate, to, .. }) =
+            (&outcome, &pending.service)
+        {
+            let to = to.as_deref().map(|to| self.names(cx, &[]).text(to, Origin::Dialled));
+            if let Some(control) = &mut self.control {
+                control.set_forwarding(forwarding_type, *activate, to);
+            }
+        }
         self.note_setting(&outcome);
-        self.answer_service(cx, &pending.open, &pending.namespace, outcome, effects);
+        self.answer_service(cx, &pending.reply_to, &pending.namespace, outcome, effects);
     }
 
     pub(super) fn note_setting(&mut self, answer: &Outcome) {
@@ -429,6 +453,12 @@ impl Session {
                 let active = list.iter().find(|item| item.on && item.forwarding_type == FORWARDING_TYPES[0]);
                 self.is_forwarded = active.is_some();
                 self.forwarded_to = active.and_then(|item| item.to.clone());
+                if let Some(control) = &mut self.control {
+                    control.forwardings.clear();
+                    for item in list.iter().filter(|item| item.on) {
+                        control.set_forwarding(&item.forwarding_type, true, item.to.clone());
+                    }
+                }
             }
             _ => {}
         }
@@ -498,6 +528,17 @@ impl Session {
     }
 }
 
+impl Pbx {
+    fn status(&self, cx: Context<'_>) -> Outcome {
+        let is_disabled = self.is_down_longer_than(cx.config.status_grace_ms, cx.now);
+        Outcome::RequestSystemStatus { system_status: if is_disabled { "partiallyDisabled" } else { "normal" }.into() }
+    }
+
+    pub(crate) fn status_body(&self, cx: Context<'_>, namespace: &str) -> String {
+        xml(&Payload::Outcome(self.status(cx)), namespace)
+    }
+}
+
 pub(super) fn is_about_no_call(query: &Service) -> bool {
     matches!(
         query,
@@ -539,7 +580,7 @@ impl Session {
             let service = Service::GetCstaFeatures { line: Some(cx.config.device_id(&self.appearance)) };
             self.put_to_pbx(cx, Waiting { service, ..request }, effects);
         } else {
-            self.answer_features(cx, &request.open, &request.namespace, None, effects);
+            self.answer_features(cx, &request.reply_to, &request.namespace, None, effects);
         }
     }
 
@@ -547,7 +588,7 @@ impl Session {
     pub(super) fn answer_features(
         &mut self,
         cx: Context<'_>,
-        open: &OpenRequest,
+        reply_to: &ReplyTo,
         namespace: &str,
         of_phone: Option<&Features>,
         effects: &mut Vec<Effect>,
@@ -555,9 +596,10 @@ impl Session {
         let offered = of_phone.or(self.pbx.features());
         let lacking = offered.map(|offered| cx.config.features.lacking(offered)).unwrap_or_default();
         let body = features_body(cx, namespace, &lacking);
-        let response = self.dialog.answer(open, 200, reason_of(200), cx.config, Some(&body));
-        self.remember(open, 200, AnswerBody::Features { namespace: namespace.to_owned(), lacking });
-        effects.push(reply(open, response));
+        let (Some(client), Some(request)) = (&mut self.client, reply_to.request()) else { return };
+        let response = client.dialog.answer(request, 200, reason_of(200), cx.config, Some(&body));
+        client.remember(request, 200, AnswerBody::Features { namespace: namespace.to_owned(), lacking });
+        effects.push(reply(request, response));
     }
 }
 

@@ -26,8 +26,8 @@ use lyncpin_people::registry::lync_access::LyncAccess;
 use lyncpin_people::sign_on::SignOn;
 use lyncpin_people::user_list::UserList;
 use lyncpin_people::user_list::feature::Users;
+use lyncpin_phone_page::PhoneChoices;
 use lyncpin_phone_page::tokens::SiteTokens;
-use lyncpin_phone_page::{InnerFrontEnd, PhoneChoices};
 use lyncpin_presence::LyncPresences;
 use lyncpin_presence::feature::Presence;
 use lyncpin_trunk::feature::{Listeners, Trunk};
@@ -36,7 +36,6 @@ use lyncpin_trunk::feature::{Listeners, Trunk};
 pub(super) struct Prepared<'a> {
     pub user_list: Arc<UserList>,
     pub users_file: Arc<UsersFileWatch>,
-    pub inner_front_end: InnerFrontEnd,
     pub trunk_listeners: Option<&'a Listeners>,
     /// `None`: the node has no configuration file.
     pub settings: Option<Arc<NodeSettings>>,
@@ -61,15 +60,7 @@ pub(super) struct Features {
 
 impl Features {
     pub fn new(context: &Context<'_>, prepared: Prepared<'_>) -> Self {
-        let Prepared {
-            user_list,
-            users_file,
-            inner_front_end,
-            trunk_listeners,
-            settings,
-            page_certificate,
-            may_serve_alone,
-        } = prepared;
+        let Prepared { user_list, users_file, trunk_listeners, settings, page_certificate, may_serve_alone } = prepared;
         let mut all = List::default();
         let presences = LyncPresences::default();
         let users =
@@ -79,14 +70,14 @@ impl Features {
         users.registry.get_or_init(|| people.clone());
         all.add(LyncAccess::new(context, &people));
         let phone_check = all.add(PhoneCheck::new(context, &users.list));
-        all.add(Acceptance::new(context, inner_front_end.clone()));
+        all.add(Acceptance::new(context));
         let setup = all.add(Setup::new(context));
         let virtual_ip = all.add_if_on(VirtualIp::new(context));
         all.add_if_on(virtual_ip.clone().map(|address| FailoverTest::new(context, address)));
         let settings = all.add(Settings::new(context, settings, &users.list, &phone_check, virtual_ip.clone()));
         all.add_if_on(StopLock::new(context));
         let sign_on = all.add_if_on(SignOn::new(context));
-        let phone_page = all.add(PhoneChoices::new(context, &users, &accounts, &people, sign_on, inner_front_end));
+        let phone_page = all.add(PhoneChoices::new(context, &users, &accounts, &people, sign_on));
         all.add(SiteTokens::new(context.node));
         all.add(ReadTokens::new(context.node.records.store().clone()));
         let certificate = all.add(PageCertificate::new(context, page_certificate));

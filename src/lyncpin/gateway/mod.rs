@@ -52,7 +52,6 @@ use lyncpin_node::trace::Tap;
 use lyncpin_node::transport::{Accepted, Listener, Stream};
 use lyncpin_people::files::{UsersFileWatch, dial_plan_at_start};
 use lyncpin_people::user_list::{FileRead, UserList};
-use lyncpin_phone_page::InnerFrontEnd;
 use tokio::sync::watch;
 use tracing::error;
 
@@ -150,8 +149,6 @@ impl Gateway {
             UserList::open(records.clone(), &config, name.clone(), pair.is_some(), users_file.users(), read).await;
 
         let book = users.clone();
-        let inner = InnerFrontEnd::new(&name);
-        let connect = inner.reachable(&records, connect);
         let session_config = Arc::new(session_config(&config, users.in_use().user_index.clone(), plan, bound_port));
         let links = Links::new(config.cti.iter().map(|link| (link.name.clone(), config.system_of(link))))?;
         let call_feed = CallFeed::new(records.clone(), Clock::start(), &config);
@@ -213,7 +210,6 @@ impl Gateway {
             let prepared = Prepared {
                 user_list: users,
                 users_file: users_file.clone(),
-                inner_front_end: inner,
                 trunk_listeners: trunk_listeners.as_ref(),
                 settings: membership.settings.clone(),
                 page_certificate: membership.page_certificate.clone(),

@@ -1,6 +1,6 @@
 //! The actors' entries in the history, in plain words.
 
-use lyncpin_core::dialog::profile::is_phone_page;
+use lyncpin_core::dialog::profile::Profile;
 use lyncpin_core::session::Session;
 use lyncpin_core::session::effect::EndReason;
 use lyncpin_protocol::id::Timestamp;
@@ -34,12 +34,8 @@ impl Node {
         });
     }
 
-    pub(crate) fn record_sign_in(&self, session: &Session) {
-        // The phone page records the person's sign-in. Its session begins again with each failover and new settings.
-        if is_phone_page(&session.dialog.user_agent) {
-            return;
-        }
-        let text = format!("signed in with {}, link {}", session.profile.product(), session.link);
+    pub(crate) fn record_sign_in(&self, session: &Session, profile: Profile) {
+        let text = format!("signed in with {}, link {}", profile.product(), session.link);
         self.history.record(of_session(session, Entry::new(Kind::Session, text)));
     }
 
@@ -49,9 +45,6 @@ impl Node {
     }
 
     pub(crate) fn record_session_end(&self, session: &Session, reason: EndReason) {
-        if is_phone_page(&session.dialog.user_agent) && reason != EndReason::SignedOut {
-            return;
-        }
         let text = format!("{}, {}", reason.description(), after(session.began, self.clock.now()));
         let is_problem = matches!(reason, EndReason::NeverConfirmed | EndReason::RouteLost);
         let entry = Entry { is_problem, reason: reason.name().to_owned(), ..Entry::new(Kind::Session, text) };

@@ -4,11 +4,13 @@ use std::sync::Arc;
 
 use actix::{Message, MessageResponse, Recipient};
 use lyncpin_core::failover::server_choice::Presence;
+use lyncpin_core::session::command::{Command, CommandResult};
+use lyncpin_core::session::control::Assignment;
 use lyncpin_core::session::input::{FlowId, Retire};
 use lyncpin_cti::centre::CentreRequest;
 use lyncpin_cti::{LinkFailed, RequestId};
 use lyncpin_protocol::csta::{Event, Outcome, Service};
-use lyncpin_protocol::id::SessionId;
+use lyncpin_protocol::id::{SessionId, Timestamp};
 use tokio::sync::mpsc;
 
 /// The id under which the test of a phone binds. The phone system itself must confirm its monitors.
@@ -216,13 +218,30 @@ pub enum SessionNotice {
     /// Ends the session from outside.
     End(Retire),
     /// This link has a new actor.
-    BindAgain { link: Arc<str> },
+    BindAgain {
+        link: Arc<str>,
+    },
     /// This link is lost, or another one has the phone: its sessions choose their link again.
-    LeaveLink { link: Arc<str> },
+    LeaveLink {
+        link: Arc<str>,
+    },
     /// The record of a phone page's user has changed, by its key; `None`: any of them. Perhaps another phone was chosen.
-    PhoneChosen { key: Option<Arc<str>> },
+    PhoneChosen {
+        key: Option<Arc<str>>,
+    },
     /// The flow has closed. `is_broken`: the far side did not close it, so the last messages may be lost.
-    FlowClosed { flow: FlowId, is_broken: bool },
+    FlowClosed {
+        flow: FlowId,
+        is_broken: bool,
+    },
+    /// For a watch. `reply` is dropped if the actor exits first. The connections of the pages bound these.
+    Command {
+        command: Box<Command>,
+        arrived: Timestamp,
+        reply: mpsc::Sender<CommandResult>,
+    },
+    Assign(Box<Assignment>),
+    ReadSettings,
 }
 
 /// Node → session: stop here, because another node continues the session.

@@ -30,4 +30,5 @@ pub mod session;
 pub mod tasks;
 // layer 2
 pub mod user_profile;
+pub mod watches;
 pub mod worker_threads;

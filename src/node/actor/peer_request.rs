@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
 use super::failover::following::FollowRequest;
+use super::watches::control::WatchRequest;
 use crate::store::Peers;
 use crate::transport::Withheld;
 
@@ -37,6 +38,8 @@ pub enum PeerRequest {
     Supersede { endpoint: String, by: SessionId, began: Timestamp },
     /// This flow of the sender has closed. Messages from it were relayed to the receiver.
     Closed { flow: u64, is_broken: bool },
+    /// Answered with a [`WatchReply`](super::watches::control::WatchReply). 0.9.0 rejects it.
+    Watch(Box<WatchRequest>),
     #[serde(rename = "trunk")]
     Trunk(TrunkRequest),
     /// The phone systems that the sender reaches. Answered with the receiver's report.

@@ -8,7 +8,6 @@ use bytes::Bytes;
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
 use lyncpin_core::routing::is_out_of_dialog;
-use lyncpin_core::session::deadline;
 use lyncpin_core::session::effect::NextHop;
 use lyncpin_core::session::input::{FlowId, Retire};
 use lyncpin_protocol::sip::Message;
@@ -24,6 +23,7 @@ use crate::actor::peer_request::{Offer, PeerReply, PeerRequest};
 use crate::actor::record;
 use crate::actor::router::{self, relay, sign_in};
 use crate::actor::tasks::{self, has_panicked};
+use crate::actor::watches::control::{self, WatchReply};
 use crate::store::PeerHandler;
 
 /// Flows of other nodes that sessions here can use.
@@ -65,6 +65,8 @@ async fn dispatch(node: &Arc<Node>, from: String, message: &[u8]) -> EncodedRepl
         PeerRequest::Follow(question) => return encode_reply(&following::answer(node, question).await),
         PeerRequest::Admin(request) => return features()?.answer_admin(from, request).await,
         PeerRequest::PhonePage(request) => return features()?.answer_phone_page(request).await,
+        PeerRequest::Watch(_) if !node.is_member(&from) => return encode_reply(&WatchReply::NotHere),
+        PeerRequest::Watch(request) => return encode_reply(&control::answer(node, *request).await),
         PeerRequest::Trunk(request) => {
             let trunk = node.trunk().ok_or("this node has no trunk")?;
             if !node.is_member(&from) {
@@ -144,8 +146,7 @@ async fn take_with_flows(node: &Arc<Node>, from: &str, offers: &[Offer], flows: 
 
 /// Accepts a relayed SIP message if this node owns its session, or has the INVITE that it cancels.
 fn take(node: &Arc<Node>, from: String, flow: u64, peer: SocketAddr, secure: bool, text: &Bytes) -> PeerReply {
-    let Ok(mut message) = Message::parse(text) else { return PeerReply::NotMine };
-    deadline::from_other_node(&mut message, node.clock.now());
+    let Ok(message) = Message::parse(text) else { return PeerReply::NotMine };
     if is_out_of_dialog(&message) && message.method() == Some("CANCEL") {
         let Some(local_flow) = remote_flow(node, from, flow, peer, secure) else { return PeerReply::NotMine };
         let has_invite = sign_in::cancel_here(node, &local_flow, message);

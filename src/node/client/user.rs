@@ -3,10 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_core::failover::server_choice;
-use lyncpin_core::session::deadline;
 use lyncpin_protocol::csta::{self, Failure, Features, MonitorObject, Outcome, Payload, Service};
-use lyncpin_protocol::id::Timestamp;
 use lyncpin_protocol::sip::{Message, StartLine};
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Notify;
@@ -24,10 +21,6 @@ use super::{Direction, EventAnswer, RefreshMethod, UserOptions, Violation};
 #[derive(Clone)]
 pub struct RccUser {
     pub(super) state: Arc<UserState>,
-    /// Sent with each request of this handle.
-    deadline: Option<Timestamp>,
-    /// Sent with each request of this handle.
-    server: Option<String>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -67,17 +60,7 @@ struct Exchange {
 
 impl RccUser {
     pub(super) fn new(state: Arc<UserState>) -> Self {
-        Self { state, deadline: None, server: None }
-    }
-
-    /// A handle whose services expire at this time of the node's clock.
-    pub fn with_deadline(self, deadline: Timestamp) -> Self {
-        Self { deadline: Some(deadline), ..self }
-    }
-
-    /// A handle whose services are sent only through the link with this name. `None`: through the phone's link.
-    pub fn at_server(self, server: Option<String>) -> Self {
-        Self { server, ..self }
+        Self { state }
     }
 
     /// INVITE with RequestSystemStatus, ACK, then GetCSTAFeatures and MonitorStart without waiting in between. A second
@@ -241,14 +224,10 @@ impl RccUser {
             let Ready { cseq, message, answer } = {
                 let mut core = self.state.core();
                 core.flow = Some(flow.id);
-                let mut ready = match &sent {
+                let ready = match &sent {
                     None => core.open(shared, method, service.clone(), body.clone()).ok_or(Unanswered::Busy)?,
                     Some((cseq, message)) => core.reopen(*cseq, method, service.clone(), message),
                 };
-                self.deadline.into_iter().for_each(|at| deadline::set(&mut ready.message, at));
-                if let Some(server) = &self.server {
-                    server_choice::set(&mut ready.message, server);
-                }
                 core.sent_on(ready.cseq, flow.id);
                 shared.tap(Direction::Out, flow.id, &ready.message);
                 room.send(ready.message.to_bytes());

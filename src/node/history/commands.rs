@@ -1,6 +1,5 @@
 //! Records a user's command that has failed, with the error that the client got.
 
-use lyncpin_core::dialog::profile::is_phone_page;
 use lyncpin_core::session::Session;
 use lyncpin_core::session::effect::CommandError;
 use lyncpin_protocol::csta::{Failure, Service};
@@ -105,7 +104,7 @@ impl Node {
 
     pub(crate) fn record_failed_service(&self, session: &Session, service: &Service, error: &CommandError) {
         // The phone page may try again, and has errors of its own. It records the one that it shows.
-        if is_phone_page(&session.dialog.user_agent) {
+        if !session.is_lync() {
             return;
         }
         let Some((action, target)) = Action::of(service) else { return };

@@ -104,6 +104,10 @@ impl FencedStore for DetachedStore {
         self.memory.read(key)
     }
 
+    fn claimant(&self, claim: &str) -> Option<Record> {
+        self.memory.claimant(claim)
+    }
+
     fn was_removed(&self, key: &str) -> bool {
         self.memory.was_removed(key)
     }

@@ -206,6 +206,10 @@ impl FencedStore for LoneStore {
         self.memory.read(key)
     }
 
+    fn claimant(&self, claim: &str) -> Option<Record> {
+        self.memory.claimant(claim)
+    }
+
     fn was_removed(&self, key: &str) -> bool {
         self.memory.was_removed(key)
     }

@@ -186,9 +186,12 @@ impl PairClock {
 fn last_written(records: &Records) -> Option<Timestamp> {
     let stored = records.store().scan("session/");
     let sessions = stored.iter().filter_map(|record| part_of::<Session, Session>(record).ok());
-    let written = |Session { began, dialog, .. }: Session| match dialog.session_expires_s {
-        Some(interval_s) => began.max(Timestamp(dialog.expires_at.0.saturating_sub(u64::from(interval_s) * 1_000))),
-        None => began,
+    let written = |Session { began, client, .. }: Session| {
+        let refreshed = client.and_then(|client| {
+            let interval_ms = u64::from(client.dialog.session_expires_s?) * 1_000;
+            Some(Timestamp(client.dialog.expires_at.0.saturating_sub(interval_ms)))
+        });
+        began.max(refreshed.unwrap_or(began))
     };
     sessions.map(written).max()
 }

@@ -11,13 +11,13 @@ use std::time::Duration;
 
 use futures_util::future::try_join_all;
 use lyncpin_core::dialog::Dialog;
+use lyncpin_core::dialog::profile::is_former_page;
 use lyncpin_core::session::Session;
 use lyncpin_core::session::effect::NextHop;
 use lyncpin_http::ApiError;
 use lyncpin_http::feature::peers::{AdminRequest, FailoverTestStep, request_one};
 use lyncpin_http::server::open_pages::{Page, open_pages};
 use lyncpin_node::actor::node::Node;
-use lyncpin_node::actor::node::refusals::is_own_client;
 use lyncpin_node::actor::record;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::store::part_of;
@@ -273,7 +273,7 @@ fn front_ends(node: &Node) -> Vec<NextHop> {
     let mut sessions: HashMap<NextHop, usize> = HashMap::new();
     for record in node.records.store().scan(record::PREFIX).iter().filter(|one| !one.key.starts_with(record::WATCHES)) {
         if let Ok(WithDialog { dialog }) = part_of::<Session, WithDialog>(record)
-            && !is_own_client(&dialog.user_agent)
+            && !is_former_page(&dialog.user_agent)
         {
             *sessions.entry(dialog.next_hop(true, is_secure)).or_default() += 1;
         }

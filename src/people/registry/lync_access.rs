@@ -21,7 +21,6 @@ use lyncpin_core::session::input::Retire;
 use lyncpin_http::feature::{Context, Feature};
 use lyncpin_node::actor::messages::SessionNotice;
 use lyncpin_node::actor::node::Node;
-use lyncpin_node::actor::node::refusals::is_own_client;
 use lyncpin_node::actor::record;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::store::{Records, part_of};
@@ -105,8 +104,8 @@ fn sessions_to_end(records: &Records, list: &UserIndex) -> Vec<SessionId> {
         }
         // Err: its owner logs the reason.
         let Ok(session) = part_of::<Session, Session>(&stored) else { continue };
-        // Watches and the node's own clients follow the list by themselves.
-        let is_lync = !session.is_watch() && !is_own_client(&session.dialog.user_agent);
+        // Watches follow the list by themselves.
+        let is_lync = session.is_lync();
         if decide_for_lync(list, &session.appearance.sip).is_err() {
             ending.extend(is_lync.then_some(session.id));
         } else if has_lost(list, &session.appearance) {

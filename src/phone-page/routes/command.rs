@@ -7,12 +7,13 @@ use lyncpin_people::accounts::phone_problem::{PhoneErrorCode, phone_error_respon
 use utoipa::{IntoParams, IntoResponses};
 
 use crate::commands::{CommandRequest, PhoneAction, PhoneCommandError};
+use crate::deadline::NodeTime;
 
 pub(crate) const ID_HEADER: &str = "lyncpin-command-id";
 pub(crate) const DEADLINE_HEADER: &str = "lyncpin-deadline";
 const ID_BYTES_MAX: usize = 64;
 
-/// The headers of an order, for the OpenAPI document.
+/// The headers of a command, for the OpenAPI document.
 #[derive(IntoParams)]
 #[into_params(parameter_in = Header)]
 #[expect(dead_code, reason = "only the schema is used")]
@@ -21,9 +22,8 @@ pub(super) struct CommandHeaders {
     /// the phone system. Default: 9 s after the request has arrived.
     #[param(rename = "lyncpin-deadline", nullable = false, pattern = "^[0-9a-f]{1,8}\\.[0-9]+$")]
     deadline: Option<String>,
-    /// Random, and the same in each copy of this request. Copies get the first one's result. After a failover a copy
-    /// never dials again, but it would send digits again. It can get 409 if the first one has changed the call, as a
-    /// hold or a transfer does.
+    /// Random, and the same in each copy of this request. For 30 s, copies get the first one's result, at either node and
+    /// also after a failover.
     #[param(rename = "lyncpin-command-id", nullable = false, pattern = "^[0-9A-Za-z-]{1,64}$")]
     id: Option<String>,
 }
@@ -33,7 +33,7 @@ pub(super) struct CommandErrors;
 
 impl IntoResponses for CommandErrors {
     fn responses() -> Responses {
-        let late = "Only with a deadline: it has passed, or is a time of another clock. This copy was not \
+        let late = "Only with a deadline: it has passed, or the phone takes no command now. This copy was not \
             carried out. Another one may be sent with a newer time.";
         let unanswered = "Only with a deadline: the other node did not answer, so the result is not known. A copy may \
             be sent.";
@@ -62,10 +62,10 @@ pub(super) fn read_command(action: PhoneAction, headers: &HeaderMap) -> Result<C
         return Err(HeaderError::Id);
     }
     let deadline = match text(DEADLINE_HEADER) {
-        Some(deadline) => Some(deadline.parse().map_err(|_| HeaderError::Deadline)?),
+        Some(deadline) => Some(deadline.parse::<NodeTime>().map_err(|_| HeaderError::Deadline)?.at),
         None => None,
     };
-    Ok(CommandRequest { action, id: id.map(str::to_owned), deadline, call: None })
+    Ok(CommandRequest { action, id: id.map(str::to_owned), deadline })
 }
 
 fn is_command_id(id: &str) -> bool {
@@ -90,19 +90,17 @@ mod tests {
     use lyncpin_protocol::id::Timestamp;
 
     use super::*;
-    use crate::commands::NodeTime;
-    use crate::view::PhoneCommand;
 
     fn read(name: &'static str, value: &str) -> Result<CommandRequest, HeaderError> {
         let mut headers = HeaderMap::new();
         headers.insert(name, value.as_bytes().try_into().unwrap());
-        read_command(PhoneAction::Command(PhoneCommand::SeeMissed), &headers)
+        read_command(PhoneAction::Dial { number: "5102".to_owned(), key: None }, &headers)
     }
 
     #[test]
     fn a_time_is_read_as_it_was_written() {
         let time = NodeTime { clock: 0xa1, at: Timestamp(u64::MAX) };
-        assert_eq!(read(DEADLINE_HEADER, &time.to_string()).unwrap().deadline, Some(time));
+        assert_eq!(read(DEADLINE_HEADER, &time.to_string()).unwrap().deadline, Some(time.at));
     }
 
     #[test]

@@ -6,6 +6,7 @@ use axum::extract::{Query, State};
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
+use lyncpin_core::numbers::number::Source;
 use lyncpin_core::people::access::Role;
 use lyncpin_core::people::user_profile::Choice;
 use lyncpin_http::Done;
@@ -25,8 +26,7 @@ use super::command::{CommandErrors, CommandHeaders, command_error_response, read
 use super::guard::Owner;
 use super::number::NumberSource;
 use super::{PhoneState, Shared};
-use crate::PhonePage;
-use crate::commands::{CommandRequest, PhoneAction};
+use crate::commands::PhoneAction;
 use crate::view::{AppearanceView, PeopleView, PhoneCommand, PhoneView};
 
 /// People in one answer of the phone book.
@@ -58,12 +58,10 @@ impl RequestBody for PhoneCommand {
     get, path = "/api/v1/phone", operation_id = "phone", tag = "Phone",
     responses((status = 200, body = PhoneView, description = "Its present state.")),
 )]
-async fn phone(
-    State(state): Shared,
-    Extension(owner): Extension<Arc<Owner>>,
-) -> Result<Json<Arc<PhoneView>>, PhoneError> {
-    let view = state.watch(&owner.user)?.borrow().clone();
-    Ok(Json(view))
+async fn phone(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) -> Result<Json<PhoneView>, PhoneError> {
+    let page = state.page()?;
+    page.pages.touch(&owner.user);
+    Ok(Json(page.draw(&owner.user)))
 }
 
 /// The lines and phones that the person may control.
@@ -91,7 +89,7 @@ async fn choose(
     headers: HeaderMap,
     JsonBody(ChosenPhone(choice)): JsonBody<ChosenPhone>,
 ) -> Response {
-    submit(state, owner.user.clone(), &headers, PhoneAction::Choose(choice), None).await
+    submit(state, owner.user.clone(), &headers, PhoneAction::Choose(choice), Done::into_response).await
 }
 
 /// The query parameters of a command.
@@ -121,54 +119,28 @@ async fn command(
     Extension(owner): Extension<Arc<Owner>>,
     headers: HeaderMap,
     Query(CommandParameters { ringing_call, parked_call, source }): Query<CommandParameters>,
-    JsonBody(mut command): JsonBody<PhoneCommand>,
+    JsonBody(command): JsonBody<PhoneCommand>,
 ) -> Response {
-    if let (PhoneCommand::PickUp { number }, Some(call), Ok(page)) = (&command, &ringing_call, state.page())
-        && !page.is_ringing_at(&owner.user, number, call)
-    {
-        page.record_failure(&owner.user, &PhoneAction::Command(command), None, &PhoneErrorCode::CallEnded.refused());
-        return PhoneErrorCode::CallEnded.refused().into_response();
-    }
-    if let (Some(source), Ok(page)) = (source, state.page()) {
-        command = match page.command_for_home(&owner.user, &command, source.into()).await {
-            Ok(command) => command,
-            Err(error) => {
-                page.record_failure(&owner.user, &PhoneAction::Command(command), None, &error);
-                return error.into_response();
-            }
-        };
-    }
     let call = if matches!(command, PhoneCommand::PickUp { .. }) { ringing_call } else { parked_call };
-    submit(state, owner.user.clone(), &headers, PhoneAction::Command(command), call).await
+    let action = PhoneAction::Command { command, source: source.map_or(Source::Program, Source::from), call };
+    submit(state, owner.user.clone(), &headers, action, Done::into_response).await
 }
 
-/// `call`: see [`CommandRequest::call`].
-async fn submit(
+/// `success` makes the answer if the action is carried out.
+pub(super) async fn submit(
     state: Arc<PhoneState>,
     user: String,
     headers: &HeaderMap,
     action: PhoneAction,
-    call: Option<String>,
-) -> Response {
-    submit_with(state, user, headers, action, call, Done::into_response).await
-}
-
-/// Carries out an action like [`submit`], with another answer to a success.
-pub(super) async fn submit_with(
-    state: Arc<PhoneState>,
-    user: String,
-    headers: &HeaderMap,
-    action: PhoneAction,
-    call: Option<String>,
     success: fn(Done) -> Response,
 ) -> Response {
     let request = match read_command(action, headers) {
-        Ok(request) => CommandRequest { call, ..request },
+        Ok(request) => request,
         Err(error) => return error_response(StatusCode::BAD_REQUEST, error.to_string()),
     };
     let has_deadline = request.deadline.is_some();
     // In a task of its own: if the page is closed, a command must not stop half-way.
-    let done = spawn_task(async move { PhonePage::of(&*state.backend())?.submit_anywhere(&user, request).await });
+    let done = spawn_task(async move { state.page()?.submit(&user, request).await });
     match done.await {
         Ok(Ok(done)) => success(done),
         Ok(Err(error)) => command_error_response(error, has_deadline),

@@ -22,7 +22,7 @@ use tracing::info;
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
-use super::control::submit_with;
+use super::control::submit;
 use super::guard::Bearer;
 use super::{PhoneState, Shared};
 use crate::commands::{DialKey, PhoneAction};
@@ -115,5 +115,5 @@ async fn dial(
 
     info!(target: AUDIT, user, token = bearer.id(), "audit: a program requested a call");
     let dialled = |Done { done, pbx_id, .. }| Json(DialledView { done, pbx_id }).into_response();
-    submit_with(state, user, &headers, PhoneAction::Dial { number, key }, None, dialled).await
+    submit(state, user, &headers, PhoneAction::Dial { number, key }, dialled).await
 }

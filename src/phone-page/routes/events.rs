@@ -1,9 +1,10 @@
 //! `GET /api/v1/phone/events`: the phone's state whenever it changes, as server-sent events.
 //!
-//! A comment precedes each event and is repeated each second: `: time 3f2a91c0.1766744589000`, from which a page
+//! A comment precedes each event and is repeated twice a second: `: time 00000000.1766744589000`, from which a page
 //! computes its deadlines, or `: not serving`. A node that serves alone begins with `: last resort`.
 
-use std::sync::Arc;
+use std::future::pending;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use axum::Extension;
@@ -18,23 +19,25 @@ use lyncpin_http::routes::table::RouteTable;
 use lyncpin_node::runtime::spawn_task;
 use serde::Deserialize;
 use tokio::sync::watch;
-use tokio::time::{Instant, timeout};
+use tokio::task::yield_now;
+use tokio::time::{Instant, sleep};
 use utoipa::IntoParams;
 use utoipa_axum::routes;
 
 use super::guard::Owner;
 use super::{PhoneState, Shared};
-use crate::commands::{CommandRequest, NodeTime, PhoneAction};
+use crate::PhonePage;
 use crate::people::PeopleChanges;
-use crate::view::{PhoneCommand, PhoneView};
+use crate::view::{PhoneStatus, PhoneView};
 
-/// Sent after this time without a change, so that a page notices a frozen node.
-const SILENCE: Duration = Duration::from_secs(1);
+/// The comment is sent after this time without a change, so that a page notices a lost node.
+const SILENCE: Duration = Duration::from_millis(500);
 /// The shorter `SILENCE` that applies while this node does not serve, which usually ends within a second.
-const SILENCE_NOT_SERVING: Duration = Duration::from_millis(250);
+const SILENCE_NOT_SERVING: Duration = Duration::from_millis(50);
+/// Least interval between two checks for what changes without a notice: the sign-in, the people, and passing states.
+const CHECK_EVERY: Duration = Duration::from_millis(900);
 /// While a page is open, the settings that can be changed at the phone are read this often.
 const POLL_EVERY: Duration = Duration::from_secs(30);
-const POLL_TIMEOUT_MS: u64 = 5_000;
 
 pub(super) fn declare(table: &mut RouteTable<PhoneState>) {
     table.add(routes!(events), Role::User, Audit::None);
@@ -42,15 +45,27 @@ pub(super) fn declare(table: &mut RouteTable<PhoneState>) {
 
 struct Following {
     state: Arc<PhoneState>,
+    /// Weak, because a stream whose reader has stalled must not keep a stopped gateway.
+    page: Weak<PhonePage>,
     owner: Arc<Owner>,
-    phone: watch::Receiver<Arc<PhoneView>>,
-    /// `None`: nothing was sent yet.
-    silence: Option<Duration>,
+    changes: watch::Receiver<()>,
+    /// The last view that was sent.
+    shown: Option<PhoneView>,
     /// `None`: they are not requested.
     people: Option<PeopleChanges>,
-    /// The parked and the queued callers have changed. `None`: they are not requested.
-    desk: Option<watch::Receiver<()>>,
+    has_listed_people: bool,
+    /// The parked and the queued callers have changed.
+    desk: watch::Receiver<()>,
+    checked: Instant,
     polled: Option<Instant>,
+}
+
+/// Why a stream continues.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Wake {
+    Phone,
+    People,
+    Silence,
 }
 
 #[derive(Deserialize, IntoParams)]
@@ -62,69 +77,80 @@ struct Parameters {
 }
 
 impl Following {
-    fn poll_if_due(&mut self, time: NodeTime) {
-        let action = match self.polled {
-            None => PhoneAction::Command(PhoneCommand::Refresh),
-            Some(at) if at.elapsed() >= POLL_EVERY => PhoneAction::Poll,
-            Some(_) => return,
+    async fn wait(&mut self, page: &PhonePage) -> Wake {
+        if self.shown.is_none() {
+            return Wake::Phone;
+        }
+        let wants_people = self.people.is_some();
+        let people = async {
+            match (wants_people, self.has_listed_people) {
+                (false, _) => pending().await,
+                (true, true) => drop(self.desk.changed().await),
+                (true, false) => {
+                    let _turn = page.pages.listing.lock().await;
+                    yield_now().await;
+                    self.has_listed_people = true;
+                }
+            }
         };
-        self.polled = Some(Instant::now());
-        let deadline = Some(NodeTime { at: time.at.after_ms(POLL_TIMEOUT_MS), ..time });
-        let page = self.state.page();
-        let user = self.owner.user.clone();
-        // Err: the next poll reads them.
-        spawn_task(async move {
-            page?.submit_anywhere(&user, CommandRequest { action, id: None, deadline, call: None }).await
-        });
-    }
-
-    /// Waits for a change, and returns whether it is one of the phone.
-    async fn changed(&mut self) -> Result<bool, watch::error::RecvError> {
-        let Some(desk) = &mut self.desk else { return self.phone.changed().await.map(|()| true) };
         tokio::select! {
-            changed = self.phone.changed() => changed.map(|()| true),
-            changed = desk.changed() => changed.map(|()| false),
+            biased;
+            _ = self.changes.changed() => Wake::Phone,
+            () = people => Wake::People,
+            () = sleep(if page.time().is_some() { SILENCE } else { SILENCE_NOT_SERVING }) => Wake::Silence,
         }
     }
 
-    /// `None`: the person is signed out, or the node stops.
-    async fn next(mut self) -> Option<(Result<String, !>, Self)> {
-        let changed = match self.silence {
-            None => Ok(Ok(true)),
-            Some(silence) => timeout(silence, self.changed()).await,
-        };
-        // Err: the accounts cannot be read. The page connects again.
+    /// The events since the last call. `None`: the person is signed out, or the accounts cannot be read.
+    fn events(&mut self, page: &Arc<PhonePage>, wake: Wake) -> Option<String> {
+        let user = &self.owner.user;
         if self.state.refusal(&self.owner, Action::UsePhone) != Ok(None) {
             return None;
         }
-        let mut event = match changed {
-            Ok(Ok(true)) => {
-                let view = self.phone.borrow_and_update().clone();
-                format!("data: {}\n\n", serde_json::to_string(&*view).unwrap_or_default())
+        self.checked = Instant::now();
+        page.pages.touch(user);
+        let is_poll_due = self.polled.is_none_or(|at| at.elapsed() >= POLL_EVERY);
+        let is_passing = |view: &PhoneView| view.status != PhoneStatus::Ready || view.failed.is_some();
+        let mut events = String::new();
+        if wake == Wake::Phone || is_poll_due || self.shown.as_ref().is_none_or(is_passing) {
+            let view = Some(page.draw(user));
+            if view != self.shown {
+                events += &format!("data: {}\n\n", serde_json::to_string(&view).unwrap_or_default());
+                self.shown = view;
             }
-            Ok(Err(_)) => return None,
-            Ok(Ok(false)) | Err(_) => String::new(),
-        };
-        if let Some(people) = self.people.as_mut().and_then(|changes| changes()) {
-            event += &format!("event: people\ndata: {}\n\n", serde_json::to_string(&people).unwrap_or_default());
         }
-        let (text, silence) = match self.state.time() {
-            Some(time) => {
-                self.poll_if_due(time);
-                (format!(": time {time}\n\n{event}"), SILENCE)
+        if is_poll_due {
+            self.polled = Some(Instant::now());
+            // A session that is starting reads the settings in any case.
+            if self.shown.as_ref().is_some_and(|view| view.status != PhoneStatus::Connecting) {
+                spawn_task(page.clone().poll(user.clone()));
             }
-            None => (format!(": not serving\n\n{event}"), SILENCE_NOT_SERVING),
-        };
-        let is_first = self.silence.replace(silence).is_none();
-        let warning = if is_first && self.state.serves_alone() { ": last resort\n\n" } else { "" };
-        Some((Ok(format!("{warning}{text}")), self))
+        }
+        if let Some(people) = self.people.as_mut().filter(|_| self.has_listed_people).and_then(|changes| changes()) {
+            events += &format!("event: people\ndata: {}\n\n", serde_json::to_string(&people).unwrap_or_default());
+        }
+        Some(events)
+    }
+
+    /// `None`: the stream ends, and the page connects again.
+    async fn next(mut self) -> Option<(Result<String, !>, Self)> {
+        let page = self.page.upgrade()?;
+        let warning = if self.shown.is_none() && page.node.serves_alone { ": last resort\n\n" } else { "" };
+        let wake = self.wait(&page).await;
+        if *page.is_closed.borrow() {
+            return None;
+        }
+        let is_due = wake != Wake::Silence || self.checked.elapsed() >= CHECK_EVERY;
+        let events = if is_due { self.events(&page, wake)? } else { String::new() };
+        let comment = page.time().map_or_else(|| "not serving".to_owned(), |time| format!("time {time}"));
+        Some((Ok(format!("{warning}: {comment}\n\n{events}")), self))
     }
 }
 
 /// The same phone after each change, as server-sent events.
 ///
-/// A comment precedes each event and is repeated each second. `: time 3f2a91c0.1766744589000` has a clock's name and
-/// its milliseconds, for the header lyncpin-deadline. `: not serving` means that no command can be carried out through
+/// A comment precedes each event and is repeated at least each second. `: time 00000000.1766744589000` has a
+/// clock's name and its milliseconds, for the header lyncpin-deadline. `: not serving` means that no command can be carried out through
 /// this node. After 2.5 s without a time, use another node. A node that serves alone begins with `: last resort`:
 /// prefer another one. The response header lyncpin-nodes lists the addresses in [phone_page] nodes, separated by
 /// spaces.
@@ -147,9 +173,18 @@ async fn events(
     Query(wanted): Query<Parameters>,
 ) -> Result<Response, ErrorResponse> {
     let open = streams.open(Reader::Person(owner.user.to_lowercase())).map_err(|error| too_many(&error))?;
-    let phone = state.watch(&owner.user)?;
-    let people = if wanted.people { state.page().ok().map(|page| page.people_of(&owner.user)) } else { None };
-    let desk = state.page().ok().filter(|_| wanted.people).map(|page| page.node.links.desk_changes.subscribe());
-    let following = Following { state, owner, phone, silence: None, people, desk, polled: None };
+    let page = state.page()?;
+    let following = Following {
+        page: Arc::downgrade(&page),
+        changes: page.pages.subscribe(&owner.user),
+        shown: None,
+        people: wanted.people.then(|| page.people_of(&owner.user)),
+        has_listed_people: false,
+        desk: page.node.links.desk_changes.subscribe(),
+        checked: Instant::now(),
+        polled: None,
+        state,
+        owner,
+    };
     Ok(event_stream(Body::from_stream(unfold(following, Following::next)), open))
 }

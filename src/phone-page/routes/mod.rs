@@ -31,12 +31,10 @@ use lyncpin_http::exchange::rate_limit::RateLimit;
 use lyncpin_http::exchange::scan_queue::ScanQueue;
 use lyncpin_http::routes::table::RouteTable;
 use lyncpin_people::accounts::phone_problem::{PhoneError, PhoneErrorCode};
-use tokio::sync::watch;
 use utoipa::openapi::OpenApi;
 
 use crate::PhonePage;
-use crate::commands::NodeTime;
-use crate::view::PhoneView;
+use crate::deadline::NodeTime;
 
 const BODY_BYTES_MAX: usize = 16 * 1024;
 
@@ -105,11 +103,7 @@ impl PhoneState {
 
     /// `None`: this node does not serve pages now.
     pub(crate) fn time(&self) -> Option<NodeTime> {
-        self.page().ok()?.home_time()
-    }
-
-    fn watch(&self, user: &str) -> Result<watch::Receiver<Arc<PhoneView>>, PhoneError> {
-        Ok(self.page()?.client(user)?.watch())
+        self.page().ok()?.time()
     }
 
     async fn change(&self, user: &str, change: impl Fn(&mut UserProfile) + Sync) -> Result<(), PhoneError> {

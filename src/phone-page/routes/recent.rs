@@ -78,7 +78,7 @@ async fn ask_call_back(
     Extension(owner): Extension<Arc<Owner>>,
     JsonBody(request): JsonBody<CallBackRequest>,
 ) -> Result<Done, PhoneError> {
-    let phone = state.watch(&owner.user)?.borrow().clone();
+    let phone = state.page()?.draw(&owner.user);
     state.page()?.request_call_back(&owner.user, &phone.calls, &request).await?;
     Ok(Done::new("done"))
 }

@@ -62,6 +62,10 @@ impl FencedStore for Lagging {
     fn read(&self, key: &str) -> Option<Record> {
         self.old_copy.lock().as_ref().filter(|_| !is_node_task()).unwrap_or(&self.committed).read(key)
     }
+
+    fn claimant(&self, claim: &str) -> Option<Record> {
+        self.old_copy.lock().as_ref().filter(|_| !is_node_task()).unwrap_or(&self.committed).claimant(claim)
+    }
     fn was_removed(&self, key: &str) -> bool {
         self.committed.was_removed(key)
     }

@@ -68,6 +68,12 @@ impl Site {
         if self.sessions(1).await[0]["node"] == "node1" { (1, 2) } else { (2, 1) }
     }
 
+    async fn until_session_at(&self, node: u32) {
+        let is_there =
+            async || self.sessions(node).await.iter().any(|session| session["node"] == format!("node{node}"));
+        until_async("that node has taken over", is_there).await;
+    }
+
     async fn until_at(&self, node: u32, token: &str, is_so: impl Fn(&Value) -> bool) -> Value {
         let phone = async || send_request(self.pages[&node], token, "GET", "/api/v1/phone", Value::Null).await.1;
         until_async("the page at that node shows it", async || is_so(&phone().await)).await;
@@ -97,7 +103,7 @@ fn a_person_has_one_session_at_both_nodes_and_after_a_takeover() {
         let before = site.sessions(other).await;
         assert_eq!(before.len(), 1, "with a page at each node: {before:?}");
 
-        // The session moves to the other node, and its client stays.
+        // The session moves to the other node.
         site.pair.execute(home, "drain").await;
         let call = site.until_at(other, &zoe, talks).await["calls"][0]["id"].clone();
         for description in ["hold", "resume"] {
@@ -111,12 +117,16 @@ fn a_person_has_one_session_at_both_nodes_and_after_a_takeover() {
         }
 
         site.pair.kill(home);
-        let is_replaced = async || matches!(&site.sessions(other).await[..], [one] if one["id"] != before[0]["id"]);
-        until_async("a new session has replaced the one of the lost client", is_replaced).await;
         site.until_at(other, &zoe, talks).await;
         site.pair.start_again(&[home]).await;
         site.until_at(home, &zoe, talks).await;
-        assert_eq!(site.sessions(other).await.len(), 1, "with a page at the restarted node");
+        site.pair.kill(other);
+        let hold = json!({ "do": "hold", "call": call });
+        assert_eq!(Sent::command(site.pages[&home], &zoe, "", &hold).status().await, Some(200), "after a takeover");
+        site.pair.start_again(&[other]).await;
+        site.until_at(other, &zoe, |phone| phone["calls"][0]["state"] == "held").await;
+        let ids = Vec::from_iter(site.sessions(other).await.iter().map(|session| session["id"].clone()));
+        assert_eq!(ids, [before[0]["id"].clone()], "the same session continues");
 
         site.pbx_request(Request::Hangup { device: PHONE.into(), call: None }).await;
         let path = format!("/api/v1/history?kind=call&like={PHONE}");
@@ -148,9 +158,9 @@ fn copies_of_a_command_dial_once_at_either_node_and_after_a_takeover() {
         site.until_at(other, &zoe, talks).await;
 
         site.pair.kill(home);
-        until_async("the other node has taken over", async || send(other, &first).await == Some(412)).await;
+        site.until_session_at(other).await;
         let copy = stamped(site.pages[&other], &zoe, "first", 9_000).await;
-        assert_eq!(send(other, &copy).await, Some(503), "the result is not known there");
+        assert_eq!(send(other, &copy).await, Some(200), "the record has the result");
         assert_eq!(site.pair.dialled().await.len(), 1);
         site.pair.stop();
     });

@@ -43,6 +43,10 @@ impl FencedStore for ChangingLeader {
     fn read(&self, key: &str) -> Option<Record> {
         self.memory.read(key)
     }
+
+    fn claimant(&self, claim: &str) -> Option<Record> {
+        self.memory.claimant(claim)
+    }
     fn was_removed(&self, key: &str) -> bool {
         self.memory.was_removed(key)
     }

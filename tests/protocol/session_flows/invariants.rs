@@ -1,20 +1,27 @@
 //! `Session::check_invariants` names the relation that a damaged session has lost.
 
 use lyncpin_core::dialog::outbox::Lane;
-use lyncpin_core::session::{Session, SessionViolation};
+use lyncpin_core::session::{LyncClient, Session, SessionViolation};
 
 use super::rig::Rig;
+
+fn client(session: &mut Session) -> &mut LyncClient {
+    session.client.as_mut().unwrap()
+}
 
 #[test]
 fn a_damaged_session_violates_an_invariant() {
     type Damage = fn(&mut Session);
     let cases: [(Damage, SessionViolation); 6] = [
         (|session| session.pending_commands.push(session.pending_commands[0].clone()), SessionViolation::RequestTwice),
-        (|session| session.pending_commands[0].open.is_query = true, SessionViolation::CommandNotRecorded),
-        (|session| session.monitors.clear(), SessionViolation::StrayMonitor),
-        (|session| session.dialog.local_cseq = 0, SessionViolation::CSeqOutOfOrder),
-        (|session| session.outbox.lane = Lane::Idle, SessionViolation::OutboxStalled),
-        (|session| session.monitors[0].xref.clear(), SessionViolation::EventWithoutMonitor),
+        (
+            |session| session.pending_commands[0].reply_to.request_mut().unwrap().is_query = true,
+            SessionViolation::CommandNotRecorded,
+        ),
+        (|session| client(session).monitors.clear(), SessionViolation::StrayMonitor),
+        (|session| client(session).dialog.local_cseq = 0, SessionViolation::CSeqOutOfOrder),
+        (|session| client(session).outbox.lane = Lane::Idle, SessionViolation::OutboxStalled),
+        (|session| client(session).monitors[0].xref.clear(), SessionViolation::EventWithoutMonitor),
     ];
     let mut rig = Rig::new();
     rig.run("signed in");

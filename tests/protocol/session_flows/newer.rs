@@ -62,8 +62,8 @@ fn busy(cx: Context<'_>) -> Session {
     session.step(cx, request("I01-c2g-INFO-SetForwarding.sip"));
     session.step(cx, request("I07-c2g-INFO-SetDoNotDisturb.sip"));
     for asked in &session.pending_commands {
-        let (open, namespace, service) = (asked.open.clone(), asked.namespace.clone(), asked.service.clone());
-        session.waiting.push(Waiting { open, namespace, service, until: asked.answer_by });
+        let (reply_to, namespace, service) = (asked.reply_to.clone(), asked.namespace.clone(), asked.service.clone());
+        session.waiting.push(Waiting { reply_to, namespace, service, until: asked.answer_by });
     }
     *session
 }

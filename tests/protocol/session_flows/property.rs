@@ -9,7 +9,7 @@ use lyncpin_core::dialog::transaction::OpenRequest;
 use lyncpin_core::session::config::SessionConfig;
 use lyncpin_core::session::effect::Effect;
 use lyncpin_core::session::input::{FlowId, Input};
-use lyncpin_core::session::{Context, OpenQueries, Session, UNRECORDED_MAX};
+use lyncpin_core::session::{Context, LyncClient, OpenQueries, Session, UNRECORDED_MAX};
 use lyncpin_cti::{LinkFailed, RequestId};
 use lyncpin_protocol::csta::{
     CallInSnapshot, ConnectionId, ConnectionListItem, DeviceRef, Event, EventBody, Failure, LocalState, Outcome,
@@ -130,7 +130,8 @@ impl World {
             }
             5 => self.info("MonitorStart(monitorObject(deviceObject=$line))"),
             6 if a % 4 == 0 => {
-                let xref = self.session.monitors.last().map_or("none".to_owned(), |monitor| monitor.xref.clone());
+                let xref =
+                    client(&self.session).monitors.last().map_or("none".to_owned(), |monitor| monitor.xref.clone());
                 self.info(&format!("MonitorStop(monitorCrossRefID={xref})"));
             }
             6 => self.refresh(a, b),
@@ -144,7 +145,7 @@ impl World {
                 self.step(Input::FlowLost);
             }
             17 => {
-                let cseq = self.session.dialog.local_cseq;
+                let cseq = client(&self.session).dialog.local_cseq;
                 self.doubt();
                 self.undelivered.insert(cseq);
                 self.step(Input::Undeliverable { cseq });
@@ -156,7 +157,7 @@ impl World {
 
     /// From now on, requests without a response may be sent again unchanged.
     fn doubt(&mut self) {
-        let outbox = &self.session.outbox;
+        let outbox = &client(&self.session).outbox;
         self.undelivered.extend(outbox.unanswered.iter().map(|sent| sent.cseq));
         if let Lane::InFlight(flight) = &outbox.lane {
             self.undelivered.insert(flight.cseq);
@@ -413,7 +414,7 @@ impl World {
         if self.is_over {
             return;
         }
-        let in_flight = match &self.session.outbox.lane {
+        let in_flight = match &client(&self.session).outbox.lane {
             Lane::InFlight(flight) => Some((flight.cseq, flight.wait_until)),
             _ => None,
         };
@@ -431,7 +432,7 @@ impl World {
         };
         // Events do not wait for a client that is not known to answer. After a lost connection they
         // are sent again at once.
-        let outbox = &self.session.outbox;
+        let outbox = &client(&self.session).outbox;
         let was_series = !outbox.is_answering || outbox.is_flow_lost || matches!(input, Input::FlowLost);
         let is_keepalive = matches!(input, Input::Tick | Input::Response { .. });
         let request = match &input {
@@ -440,7 +441,7 @@ impl World {
         };
         let effects = self.session.step(Context { config: &self.session_config, now: self.now }, input);
         self.open_queries.update(&self.session, request);
-        let is_series = was_series || !self.session.outbox.is_answering;
+        let is_series = was_series || !client(&self.session).outbox.is_answering;
         let blocked = blocked.filter(|_| !is_series);
         let before = std::mem::replace(&mut self.state, serde_json::to_string(&self.session).expect("JSON"));
         match self.session.is_to_be_recorded() {
@@ -496,7 +497,11 @@ impl World {
                     self.open.push((request_id, service));
                 }
                 Effect::End(_) => self.is_over = true,
-                Effect::Note(_) | Effect::Recovered | Effect::HasCalls(_) | Effect::PhoneChanged { .. } => {}
+                Effect::Answer { .. }
+                | Effect::Note(_)
+                | Effect::Recovered
+                | Effect::HasCalls(_)
+                | Effect::PhoneChanged { .. } => {}
             }
         }
         assert!(news <= 1 || is_series, "{news} requests at once");
@@ -545,9 +550,9 @@ impl World {
                     service => self.outcome(service, 0, 0),
                 };
                 self.step(Input::Completed { request_id, result: Ok(outcome) });
-            } else if matches!(self.session.outbox.lane, Lane::InFlight(_)) {
+            } else if matches!(client(&self.session).outbox.lane, Lane::InFlight(_)) {
                 self.answer(200, 1);
-            } else if matches!(self.session.outbox.lane, Lane::Idle) {
+            } else if matches!(client(&self.session).outbox.lane, Lane::Idle) {
                 break;
             } else {
                 self.refresh(0, 1);
@@ -564,14 +569,14 @@ impl World {
                     service => self.outcome(service, 0, 0),
                 };
                 self.step(Input::Completed { request_id, result: Ok(outcome) });
-            } else if matches!(self.session.outbox.lane, Lane::InFlight(_)) {
+            } else if matches!(client(&self.session).outbox.lane, Lane::InFlight(_)) {
                 self.answer(200, 1);
             } else if !self.session.pending_commands.is_empty() {
                 // Calls that are missing in the snapshot may still be reported.
                 self.wait(1_000);
             }
         }
-        if self.is_over || self.session.monitors.is_empty() {
+        if self.is_over || client(&self.session).monitors.is_empty() {
             return;
         }
         let seen: BTreeMap<String, LocalState> = self
@@ -671,4 +676,8 @@ proptest! {
         // No request stays open after its time limit.
         world.wait(60_000);
     }
+}
+
+fn client(session: &Session) -> &LyncClient {
+    session.client.as_ref().expect("it has signed in")
 }

@@ -9,6 +9,7 @@ use lyncpin_core::dialog::sign_in::{SignIn, sign_in};
 use lyncpin_core::dialog::transaction::OpenRequest;
 use lyncpin_core::people::user_index::{Appearance, UserIndex};
 use lyncpin_core::session::config::SessionConfig;
+use lyncpin_core::session::control::Assignment;
 use lyncpin_core::session::effect::{Effect, Note};
 use lyncpin_core::session::input::{FlowId, Input, Retire};
 use lyncpin_core::session::{Batch, Context, OpenQueries, Session};
@@ -164,7 +165,7 @@ impl Rig {
             }
             "watch" => {
                 let phone = Appearance::new("sip:alice@contoso.com", LINE, "5101");
-                self.session = Some(Session::watch(1, phone, "cm1".into(), self.now));
+                self.session = Session::watch(1, Assignment::Watched(phone), "cm1".into(), self.now);
             }
             "cseq" => self.cseq = rest.parse::<u32>().expect("a number") - 1,
             "invite" => self.invite(flow, rest),
@@ -520,7 +521,8 @@ impl Rig {
 
     fn views(&mut self) {
         let session = self.session.as_ref().expect("signed in");
-        let agree = if session.calls == session.reported_calls { "agree" } else { "differ" };
+        let agree =
+            if session.client.iter().all(|client| client.reported_calls == session.calls) { "agree" } else { "differ" };
         let line = format!("views {agree}: {}", calls_of(session));
         self.add_line(&line);
     }
@@ -563,6 +565,7 @@ impl Rig {
                     self.open.push_back(request_id);
                     format!("pbx {}", compact(&encode(&Payload::Service(service), "")))
                 }
+                Effect::Answer { id, result } => format!("answer {} {result:?}", id.0),
                 Effect::Recovered => continue,
                 Effect::HasCalls(_) => continue,
                 Effect::PhoneChanged { former, former_link } => {

@@ -191,11 +191,13 @@ pub struct Contender {
 
 impl Contender {
     pub fn of(session: &Session) -> Self {
-        // A client without an epid is recognised by its Contact.
-        let client = session.dialog.epid.as_deref().unwrap_or(&session.dialog.target);
-        let (user, device) = (session.appearance.sip.to_ascii_lowercase(), &session.appearance.device);
-        let endpoint = (format!("endpoint/{user}\n{client}\n{device}"), session.id.to_string());
-        let claims = session.claims().into_iter().chain([endpoint]).collect();
+        let mut claims = session.claims();
+        if let Some(dialog) = session.client.as_ref().map(|client| &client.dialog) {
+            // A client without an epid is recognised by its Contact.
+            let client = dialog.epid.as_deref().unwrap_or(&dialog.target);
+            let (user, device) = (session.appearance.sip.to_ascii_lowercase(), &session.appearance.device);
+            claims.push((format!("endpoint/{user}\n{client}\n{device}"), session.id.to_string()));
+        }
         Self { id: session.id.clone(), began: session.began, claims }
     }
 }
@@ -211,7 +213,7 @@ pub fn in_order_of_log(replicated: &[Contender], former: &BTreeSet<SessionId>) -
 }
 
 /// The superseded sessions. Of two rivals, that is the one that began first: a client signs in again only after it has
-/// given up its dialog. Sessions of the same list are not compared, because they have existed together.
+/// given up its dialog. A watch yields to a client, because its scheduler begins another one. Sessions of the same list are not compared, because they have existed together.
 pub fn superseded(local: &[Contender], replicated: &[Contender]) -> BTreeSet<SessionId> {
     let mut holders: BTreeMap<&str, Vec<(&str, &Contender)>> = BTreeMap::new();
     for session in replicated {
@@ -225,7 +227,8 @@ pub fn superseded(local: &[Contender], replicated: &[Contender]) -> BTreeSet<Ses
             let rivals = holders.get(name.as_str()).into_iter().flatten().filter(|(other, _)| other != holder);
             for (_, rival) in rivals {
                 // The id decides a tie, so two nodes that rejoin together choose the same session.
-                let is_first = (session.began, &session.id) < (rival.began, &rival.id);
+                let rank = |one: &Contender| (!one.id.is_watch(), one.began, one.id.clone());
+                let is_first = rank(session) < rank(rival);
                 superseded.insert(if is_first { session.id.clone() } else { rival.id.clone() });
             }
         }

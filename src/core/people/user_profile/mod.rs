@@ -20,9 +20,6 @@ pub(crate) const OPEN_CALL_BACKS_MAX: usize = 300;
 const CONTACTS_MAX: usize = 200;
 /// Places where a person is signed in. If there are more, the one that was unused for the longest time ends.
 const SIGN_INS_MAX: usize = 8;
-/// Ids of commands that dial. A copy of a command arrives within seconds.
-const DIALLED_MAX: usize = 8;
-const CONSULTATIONS_MAX: usize = 4;
 const FAVOURITES_MAX: usize = 40;
 
 /// A sign-in ends after this time without a request.
@@ -45,9 +42,9 @@ pub struct UserProfile {
     /// The last used of the sign-ins that have ended while the person kept the right to sign in. It gives no access.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     former_sign_in: Option<PhoneSignIn>,
-    /// Ids of the last commands that dial, newest first.
+    /// Ids of the last commands with which 0.9.0 has dialled. Their copies may reach this release during an upgrade.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    dialled: Vec<String>,
+    pub dialled: Vec<String>,
     #[serde(rename = "holders", default, skip_serializing_if = "Owners::is_empty")]
     owners: Owners,
     /// SIP addresses and numbers, in the order in which they were added.
@@ -66,7 +63,7 @@ pub struct UserProfile {
     /// The account behind all sign-ins and tokens of [`PhoneAccount::Provider`]. `None`: it is not known yet.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub provided: Option<Provided>,
-    /// The last consultations, newest first.
+    /// The last consultations that 0.9.0 has begun. One may continue during an upgrade.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub consultations: Vec<Consultation>,
     /// Of the people who share a phone, the one with the highest number has taken it last.
@@ -212,21 +209,6 @@ impl UserProfile {
     pub fn accounts_used_since(&self, since_ms: u64) -> impl Iterator<Item = &PhoneAccount> {
         let all = self.sign_ins.iter().chain(&self.former_sign_in);
         all.filter(move |one| one.used_ms.saturating_add(USE_STORED_EVERY_MS) > since_ms).map(|one| &one.account)
-    }
-
-    pub fn add_consultation(&mut self, consultation: Consultation) {
-        self.consultations.insert(0, consultation);
-        self.consultations.truncate(CONSULTATIONS_MAX);
-    }
-
-    /// False: a copy of the command with this id has begun to dial already.
-    pub fn begin_dialling(&mut self, id: &str) -> bool {
-        let is_first = self.dialled.iter().all(|existing| existing != id);
-        if is_first {
-            self.dialled.insert(0, id.to_owned());
-            self.dialled.truncate(DIALLED_MAX);
-        }
-        is_first
     }
 
     /// Has no effect if the list is full.

@@ -248,7 +248,7 @@ impl Session {
         if !self.is_placing_call() && std::mem::take(&mut self.pbx.has_hidden) {
             self.on_missed(cx, effects);
         }
-        if !self.monitors.is_empty() {
+        if self.wants_monitor() {
             self.serve_waiting(cx, effects);
         }
         self.flush_events(cx, effects);

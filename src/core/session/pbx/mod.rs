@@ -104,6 +104,10 @@ pub struct Pbx {
     ended: VecDeque<String>,
     answered_elsewhere: AnsweredElsewhere,
     reading: Reading,
+    /// When the last reading began.
+    read_at: Timestamp,
+    /// Another reading must follow the present one.
+    is_reading_wanted: bool,
     /// Readings of the settings that have failed since the monitor began.
     failed_readings: u8,
     /// The client has had a monitor while the PBX had none, so it may have missed a change of a setting.
@@ -185,6 +189,11 @@ impl Pbx {
         self.xref.is_some()
     }
 
+    /// Whether the calls and the settings have been read, or have failed to.
+    pub(super) fn has_read_phone(&self) -> bool {
+        self.view == View::Up && self.is_monitored() && (self.reading == Reading::Idle || self.failed_readings > 0)
+    }
+
     pub(super) fn features(&self) -> Option<&Features> {
         self.features.as_deref()
     }
@@ -194,7 +203,7 @@ impl Pbx {
     }
 
     fn is_reading(&self, request_id: RequestId) -> bool {
-        matches!(self.reading, Reading::DoNotDisturb(open) | Reading::Forwarding(open) | Reading::MessageLamp(open) if open == request_id)
+        matches!(self.reading, Reading::DoNotDisturb(open) | Reading::Forwarding(open) | Reading::MessageLamp(open) | Reading::Features(open) if open == request_id)
     }
 
     /// Whether the session has sent this service for itself, and not for its client.
@@ -268,7 +277,7 @@ impl Session {
         self.fail_pending(cx, effects);
 
         let awaits_monitor = self.waiting.iter().any(|waiting| matches!(waiting.service, Service::MonitorStart { .. }));
-        if self.monitors.is_empty() && !awaits_monitor {
+        if !self.wants_monitor() && !awaits_monitor {
             self.pbx.retry_at = None;
             self.resolve_without_snapshot(cx, effects);
             effects.push(Effect::Recovered);
@@ -323,13 +332,13 @@ impl Session {
     }
 
     fn start_sync(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
-        if mutant(Mutant::MonitorNotRemade) && !self.monitors.is_empty() {
+        if mutant(Mutant::MonitorNotRemade) && self.wants_monitor() {
             return self.sync_done(cx, effects);
         }
         self.pbx.retry_at = None;
         // The phone may have come back unseen. If it has not, the new monitor reports that.
         let was_unregistered = std::mem::take(&mut self.is_unregistered);
-        self.is_out_of_service |= was_unregistered && !self.monitors.is_empty();
+        self.is_out_of_service |= was_unregistered && self.wants_monitor();
 
         let object = MonitorObject::Device(cx.config.device_id(&self.appearance));
         let request_id = self.invoke(cx, Service::MonitorStart { object, line: None }, effects);
@@ -356,7 +365,9 @@ impl Session {
     pub(super) fn stop_pbx_monitor(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
         // Also without a link: the client gets its calls from this monitor only.
         self.calls = Calls::default();
-        self.reported_calls = Calls::default();
+        if let Some(client) = &mut self.client {
+            client.reported_calls = Calls::default();
+        }
         self.pbx_call_ids.clear();
         self.pbx.forget_events();
         self.is_out_of_service = false;
@@ -421,7 +432,7 @@ impl Session {
         self.plan_reading(cx.now);
         self.grant_waiting_monitors(cx, effects);
         self.request_snapshot(cx, effects);
-        if self.monitors.is_empty() {
+        if !self.wants_monitor() {
             // The client's request has timed out, or the client has stopped its monitor in the meantime.
             self.stop_pbx_monitor(cx, effects);
         }
@@ -447,10 +458,14 @@ impl Session {
         effects.push(Effect::Note(Note::MonitorFailed));
 
         // The session retries for as long as its client has a monitor.
-        if !self.monitors.is_empty() {
+        if self.wants_monitor() {
             self.pbx.retry_at = Some(self.pbx.retry_after(answer.as_ref(), cx.now));
             if is_silent {
                 self.pbx.busy_refusals = self.pbx.busy_refusals.saturating_add(1);
+            } else if self.is_signing_in() && !failure.means_busy() {
+                // An administrator may be adding the phone just now.
+                self.pbx.busy_refusals = self.pbx.busy_refusals.saturating_add(1);
+                self.pbx.request_snapshot_by(cx.now.after_ms(BUSY_RETRY.delay_ms(self.pbx.busy_refusals.into())));
             }
             let is_temporary = is_silent || failure.means_busy();
             if !is_temporary || self.pbx.busy_refusals > QUIET_REFUSALS_MAX {
@@ -459,7 +474,7 @@ impl Session {
         }
 
         // A silent PBX is asked again soon, so open commands can wait for that snapshot.
-        let is_retry_soon = is_silent && !self.monitors.is_empty();
+        let is_retry_soon = is_silent && self.wants_monitor();
         if !is_retry_soon {
             self.resolve_without_snapshot(cx, effects);
         }
@@ -509,20 +524,20 @@ impl Session {
     }
 
     fn grant_waiting_monitors(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
-        self.pbx.is_first_sync = self.monitors.is_empty();
+        self.pbx.is_first_sync = !self.wants_monitor();
         for waiting in self.take_waiting_monitors() {
-            if self.monitors.len() < MONITORS_MAX {
-                self.grant_monitor(cx, &waiting.open, waiting.namespace, effects);
+            if self.monitors_count() < MONITORS_MAX {
+                self.grant_monitor(cx, &waiting.reply_to, waiting.namespace, effects);
             } else {
                 let failure = Outcome::Failed(Failure::object_monitor_limit_exceeded());
-                self.answer_service(cx, &waiting.open, &waiting.namespace, failure, effects);
+                self.answer_service(cx, &waiting.reply_to, &waiting.namespace, failure, effects);
             }
         }
     }
 
     fn refuse_waiting_monitors(&mut self, cx: Context<'_>, failure: &Failure, effects: &mut Vec<Effect>) {
         for waiting in self.take_waiting_monitors() {
-            self.answer_service(cx, &waiting.open, &waiting.namespace, Outcome::Failed(failure.clone()), effects);
+            self.answer_service(cx, &waiting.reply_to, &waiting.namespace, Outcome::Failed(failure.clone()), effects);
         }
     }
 
@@ -532,15 +547,17 @@ impl Session {
 
     /// Queues the first events of a new monitor. They follow the answer with its cross-reference id.
     pub(super) fn monitor_granted(&mut self, cx: Context<'_>, xref: &str, effects: &mut Vec<Effect>) {
-        if cx.config.switches(&self.dialog.user_agent).catch_up_events {
-            for event in catch_up(&self.line, &Calls::default(), &self.calls.clone()) {
-                self.enqueue_for(xref, event, effects);
+        let (catches_up, outage) = (self.switches(cx).catch_up_events, self.out_of_service_event());
+        let Some(client) = &mut self.client else { return };
+        if catches_up {
+            for event in catch_up(&self.line, &Calls::default(), &self.calls) {
+                client.enqueue_for(xref, &self.line, event, effects);
             }
-        } else if self.monitors.len() == 1 {
-            self.reported_calls = self.calls.clone();
+        } else if client.monitors.len() == 1 {
+            client.reported_calls = self.calls.clone();
         }
         if self.pbx.is_down() && self.is_out_of_service {
-            self.enqueue_for(xref, self.out_of_service_event(), effects);
+            client.enqueue_for(xref, &self.line, outage, effects);
         } else if self.pbx.is_down() {
             self.out_of_service(cx, effects);
         }
@@ -558,7 +575,7 @@ impl Session {
             }
             View::Down { .. } => self.out_of_service(cx, effects),
             View::Up if self.pbx.is_monitored() => self.request_snapshot(cx, effects),
-            View::Up if !self.monitors.is_empty() => self.start_sync(cx, effects),
+            View::Up if self.wants_monitor() => self.start_sync(cx, effects),
             _ => {}
         }
     }
@@ -607,7 +624,7 @@ impl Session {
         if !is_same_link {
             // The new link reports whether it is up.
             self.pbx.view = View::Unknown;
-        } else if self.pbx.is_ready() && !self.monitors.is_empty() {
+        } else if self.pbx.is_ready() && self.wants_monitor() {
             self.start_sync(cx, effects);
         }
         self.flush_events(cx, effects);
@@ -645,7 +662,7 @@ impl Session {
     }
 
     fn out_of_service(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
-        if self.is_out_of_service || self.monitors.is_empty() {
+        if self.is_out_of_service || !self.wants_monitor() {
             return;
         }
         self.is_out_of_service = true;

@@ -5,12 +5,13 @@
 //! and reports each difference to its client as an event.
 //!
 //! A client reads the settings itself when it signs in. A watch has no client, so it reads them for every new monitor.
+//! A controlled watch also reads the message lamp and the phone's features, and reads everything again when a page asks.
 
 use lyncpin_protocol::csta::{DeviceRef, Event, EventBody, FORWARDING_TYPES, Outcome, Service};
 use lyncpin_protocol::id::Timestamp;
 
 use super::super::{Context, Session};
-use super::BUSY_RETRY;
+use super::{BUSY_RETRY, Pbx};
 use crate::numbers::dial_plan::Origin;
 use crate::session::effect::{Effect, RequestId};
 
@@ -18,12 +19,14 @@ use crate::session::effect::{Effect, RequestId};
 const READ_AGAIN_AFTER_MS: u64 = 5_000;
 /// A takeover moves all sessions at once. Their readings are spread over this time, so that they do not overload the PBX.
 const SPREAD_MS: u64 = 50_000;
+/// Least interval between two readings that pages ask for.
+const READ_GAP_MS: u64 = 1_000;
 
 /// The progress of reading the phone's settings.
 ///
 /// ```text
-///   Idle ──new monitor──▶ Due ──▶ DoNotDisturb ──▶ Forwarding ──▶ MessageLamp, at another server ──▶ Idle
-///                          ▲───────────┴── no answer ──┴───────────────┘
+///   Idle ──new monitor──▶ Due ──▶ DoNotDisturb ──▶ Forwarding ──▶ MessageLamp ──▶ Features ──▶ Idle
+///                          ▲───────────┴── no answer ──┴───────────────┴──────────────┘
 /// ```
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub(super) enum Reading {
@@ -33,6 +36,15 @@ pub(super) enum Reading {
     DoNotDisturb(RequestId),
     Forwarding(RequestId),
     MessageLamp(RequestId),
+    Features(RequestId),
+}
+
+impl Pbx {
+    /// The last reading has not covered what a controlled watch needs.
+    pub(in crate::session) fn forget_last_reading(&mut self) {
+        self.read_at = Timestamp::default();
+        self.failed_readings = 0;
+    }
 }
 
 /// Makes the next reading include the message lamp. Call it when the session moves to a server with mailboxes of its own.
@@ -42,11 +54,11 @@ pub fn outdate_message_lamp(session: &mut Session) {
 }
 
 impl Session {
-    /// Returns the record's value of the setting that `service` reads. `None`: the service reads no setting, or the settings
-    /// have not been read yet.
+    /// Returns the record's value of the setting that `service` reads. `None`: the service reads no setting, or the phone system
+    /// itself must answer.
     pub fn recorded_setting(&self, service: &Service) -> Option<bool> {
         match service {
-            _ if self.has_unread_settings => None,
+            _ if self.has_unread_settings || self.control.is_some() => None,
             Service::GetDoNotDisturb { .. } => Some(self.is_do_not_disturb),
             Service::GetForwarding { .. } => Some(self.is_forwarded),
             _ => None,
@@ -57,9 +69,12 @@ impl Session {
     pub(super) fn plan_reading(&mut self, now: Timestamp) {
         let had_gap = std::mem::take(&mut self.pbx.may_lack_settings) || self.is_out_of_service;
         let is_resumed = std::mem::take(&mut self.pbx.is_resumed);
-        let has_monitor = !self.monitors.is_empty();
-        let after_ms = if self.is_watch() || (had_gap && has_monitor) {
-            if self.has_unread_settings { 0 } else { READ_AGAIN_AFTER_MS }
+        let has_monitor = self.wants_monitor();
+        let is_plain_watch = self.is_watch() && self.control.is_none();
+        let after_ms = if self.is_watch() && (self.has_unread_settings || self.is_signing_in()) {
+            0
+        } else if is_plain_watch || (had_gap && has_monitor) {
+            READ_AGAIN_AFTER_MS
         } else if is_resumed && has_monitor {
             READ_AGAIN_AFTER_MS + self.appearance.phone_hash() % SPREAD_MS
         } else {
@@ -67,6 +82,27 @@ impl Session {
         };
         self.pbx.reading = Reading::Due(now.after_ms(after_ms));
         self.pbx.failed_readings = 0;
+    }
+
+    /// If the phone has no monitor, it asks for one first.
+    pub(in crate::session) fn on_read_settings(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
+        if self.control.is_some() {
+            self.read_settings_soon(cx.now);
+            self.tick_reading(cx, effects);
+            if self.is_signing_in() {
+                self.sync_if_needed(cx, effects);
+            }
+        }
+    }
+
+    pub(in crate::session) fn read_settings_soon(&mut self, now: Timestamp) {
+        let soon = now.max(self.pbx.read_at.after_ms(READ_GAP_MS));
+        match self.pbx.reading {
+            _ if self.control.is_none() => {}
+            Reading::Idle => self.pbx.reading = Reading::Due(soon),
+            Reading::Due(at) => self.pbx.reading = Reading::Due(at.min(soon)),
+            _ => self.pbx.is_reading_wanted = true,
+        }
     }
 
     pub(in crate::session) fn is_reading_due(&self) -> bool {
@@ -79,7 +115,14 @@ impl Session {
         }
         if !self.pbx.is_monitored() {
             self.pbx.reading = Reading::Idle;
-        } else if self.pbx.offers("getDoNotDisturb") {
+            return;
+        }
+        self.pbx.read_at = cx.now;
+        self.pbx.is_reading_wanted = false;
+        if !self.pbx.has_features_by_phone || !self.is_ready() {
+            self.note_features(cx, None);
+        }
+        if self.pbx.offers("getDoNotDisturb") {
             let service = Service::GetDoNotDisturb { device: cx.config.device_id(&self.appearance) };
             self.pbx.reading = Reading::DoNotDisturb(self.invoke(cx, service, effects));
         } else {
@@ -97,18 +140,30 @@ impl Session {
     }
 
     fn read_message_lamp(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
-        if self.pbx.has_outdated_lamp {
+        if self.pbx.has_outdated_lamp || (self.control.is_some() && self.pbx.offers("getMessageWaitingIndicator")) {
             let service = Service::GetMessageWaitingIndicator { device: cx.config.device_id(&self.appearance) };
             self.pbx.reading = Reading::MessageLamp(self.invoke(cx, service, effects));
         } else {
-            self.end_reading();
+            self.read_features(cx, effects);
         }
     }
 
-    fn end_reading(&mut self) {
+    fn read_features(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
+        if self.control.is_some() && self.pbx.has_features_by_phone {
+            let service = Service::GetCstaFeatures { line: Some(cx.config.device_id(&self.appearance)) };
+            self.pbx.reading = Reading::Features(self.invoke(cx, service, effects));
+        } else {
+            self.end_reading(cx.now);
+        }
+    }
+
+    fn end_reading(&mut self, now: Timestamp) {
         self.pbx.has_outdated_lamp = false;
         self.pbx.reading = Reading::Idle;
         self.has_unread_settings = false;
+        if std::mem::take(&mut self.pbx.is_reading_wanted) {
+            self.read_settings_soon(now);
+        }
     }
 
     /// Returns the event that the client has missed, if `answer` differs from the record. An active forwarding is always
@@ -147,10 +202,14 @@ impl Session {
         }
         let answer = self.with_client_ids(cx, answer);
         self.note_setting(&answer);
+        if let Outcome::GetCstaFeatures { features } = &answer {
+            self.note_features(cx, Some(features));
+        }
         match self.pbx.reading {
             Reading::DoNotDisturb(_) => self.read_forwarding(cx, effects),
             Reading::Forwarding(_) => self.read_message_lamp(cx, effects),
-            _ => self.end_reading(),
+            Reading::MessageLamp(_) => self.read_features(cx, effects),
+            _ => self.end_reading(cx.now),
         }
     }
 

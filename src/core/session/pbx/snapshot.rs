@@ -251,9 +251,11 @@ impl Session {
         self.keep_known_ends(&mut snapshot);
         self.hide_unanswered(&mut snapshot);
 
-        if std::mem::take(&mut self.pbx.is_first_sync) && !cx.config.switches(&self.dialog.user_agent).catch_up_events {
-            self.calls = snapshot.clone();
-            self.reported_calls = snapshot;
+        if std::mem::take(&mut self.pbx.is_first_sync) && !self.switches(cx).catch_up_events {
+            if let Some(client) = &mut self.client {
+                client.reported_calls = snapshot.clone();
+            }
+            self.calls = snapshot;
         } else {
             self.report_differences(cx, snapshot, effects);
         }

@@ -24,7 +24,10 @@ impl FeatureService for NodeBackend {
     }
 
     fn answer_phone_page(self: Arc<Self>, request: Box<RawValue>) -> BoxFuture<'static, EncodedReply> {
-        Box::pin(lyncpin_phone_page::home::answer(self.features.phone_page.phones.clone(), request))
+        Box::pin(std::future::ready(lyncpin_phone_page::other_node::answer(
+            self.features.phone_page.phones.as_deref(),
+            &request,
+        )))
     }
 }
 

@@ -106,7 +106,7 @@ impl NodeBackend {
             since_ms: Some(session.began.0).filter(|at| *at > 0),
             is_out_of_service: session.is_out_of_service || session.is_unregistered,
             problem: RefusedPhone::of(session).as_ref().map(RefusedPhone::problem),
-            monitors: session.monitors.len(),
+            monitors: session.monitors_count(),
             calls: session.calls.0.iter().map(|(id, call)| call_view(session, id, call, book)).collect(),
         }
     }

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use lyncpin_cluster::mutant::{Mutant, mutant};
-use lyncpin_core::dialog::profile::is_phone_page;
 use lyncpin_core::failover::alone::{
     Contender, RecordKind, has_sign_ins, in_order_of_log, merge_sign_ins, move_new_sign_ins, superseded,
 };
@@ -56,7 +55,7 @@ impl Merge {
             if RecordKind::of(&local.record.key) != RecordKind::Session {
                 return true;
             }
-            let session = part_of::<Session, Session>(&local.record).ok().filter(outlives_node);
+            let session = part_of::<Session, Session>(&local.record).ok();
             sessions.extend(session.as_ref().map(Contender::of));
             session.is_some() && !mutant(Mutant::LocalSessionsDropped)
         });
@@ -194,11 +193,6 @@ fn rebase(LocalRecord { record, original, .. }: &mut LocalRecord, stored: Option
         record.body = body.into();
         *original = Some(stored.body);
     }
-}
-
-/// The clients of the phone page run in the node. They stop with it, and new ones sign in.
-pub(super) fn outlives_node(session: &Session) -> bool {
-    !is_phone_page(&session.dialog.user_agent)
 }
 
 /// A refused change does not hold back the others.

@@ -17,6 +17,7 @@ use std::time::Duration;
 
 use lyncpin_cluster::mutant::{Mutant, mutant};
 use lyncpin_core::failover::alone::{Mode, QuorumTimer, has_sign_ins};
+use lyncpin_core::session::Session;
 use tokio::time::{Instant, sleep, sleep_until};
 use tracing::{info, warn};
 
@@ -25,9 +26,9 @@ use crate::actor::node::Node;
 use crate::actor::node::call_service::CallReader;
 use crate::actor::record;
 use crate::clock::Clock;
-use crate::runtime::polls;
+use crate::runtime::{self, polls};
 use crate::store::detached_store::DetachedStore;
-use crate::store::{CommitRefused, FencedStore, LocalVoter, PROPOSAL_MS, Record, Records};
+use crate::store::{CommitRefused, FencedStore, LocalVoter, PROPOSAL_MS, Record, Records, part_of};
 
 /// Interval between two checks of the quorum.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -100,6 +101,7 @@ impl<V: LocalVoter> Modes<V> {
         let store = Arc::new(DetachedStore::new(voter.replica().records().machine().snapshot(), calls.continues_alone));
         *copy = Some(store.clone());
         let records = Records::join(store, &voter.name()).await?;
+        keep_command_ids(&records, former).await;
         if !unmerged.is_empty() {
             // Otherwise a quorum that returns only for a moment would undo a sign-out.
             Merge::run(&records, *calls, unmerged, &[], 0).await;
@@ -159,6 +161,17 @@ impl<V: LocalVoter> Modes<V> {
             }
         }
         info!("the quorum is back: this node rejoins the pair");
+    }
+}
+
+/// A page repeats its command for longer than a node waits before it serves alone. That copy must not dial again.
+async fn keep_command_ids(records: &Records, former: &[Record]) {
+    let watches = former.iter().filter(|stored| stored.key.starts_with(record::WATCHES));
+    for successor in
+        watches.filter_map(|stored| part_of::<Session, Session>(stored).ok()?.successor(runtime::random()?))
+    {
+        // Err: a merge was cut short, so the phone had two watches.
+        let _ = records.commit(&record::key(&successor.id), 0, record::claims(&successor), &successor).await;
     }
 }
 

@@ -16,7 +16,6 @@ use lyncpin_protocol::id::{SessionId, Timestamp};
 use tokio::time::sleep;
 use tracing::{info, warn};
 
-use super::merge::outlives_node;
 use crate::actor::flow::outbound::open_ahead;
 use crate::actor::node::Node;
 use crate::actor::node::routes::endpoint_key;
@@ -45,7 +44,8 @@ pub(super) async fn run(node: &Arc<Node>, former: Vec<Record>, is_needed_for_quo
     let writing = runtime::run_blocking(move || {
         let mut by_hop: BTreeMap<_, Vec<Bye>> = BTreeMap::new();
         for mut session in former.iter().filter_map(client_session) {
-            let (message, NextHop { host, port, secure }) = session.bye_from_copy(&config);
+            let Some(client) = &mut session.client else { continue };
+            let (message, NextHop { host, port, secure }) = client.bye_from_copy(&config);
             let bye = Bye { endpoint: endpoint_key(&session), session: session.id, message: message.to_bytes() };
             by_hop.entry((host, port, secure)).or_default().push(bye);
         }
@@ -61,12 +61,12 @@ pub(super) async fn run(node: &Arc<Node>, former: Vec<Record>, is_needed_for_quo
     .await;
 }
 
-/// `None`: it is a watch, or of the phone page.
+/// `None`: it has no Lync client.
 fn client_session(stored: &Record) -> Option<Session> {
     if stored.key.starts_with(record::WATCHES) {
         return None;
     }
-    part_of::<Session, Session>(stored).ok().filter(outlives_node)
+    part_of::<Session, Session>(stored).ok().filter(Session::is_lync)
 }
 
 async fn until_certain(node: &Node, is_needed_for_quorum: bool) {

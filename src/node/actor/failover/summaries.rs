@@ -30,9 +30,12 @@ pub(super) struct Outline {
     monitors: Vec<IgnoredAny>,
     calls: Calls,
     natives: BTreeMap<String, String>,
-    #[serde(rename = "asked")]
-    pending_commands: Vec<IgnoredAny>,
+    asked: Vec<IgnoredAny>,
     waiting: Vec<IgnoredAny>,
+    #[serde(default)]
+    pending_commands: Vec<IgnoredAny>,
+    #[serde(default)]
+    waiting_commands: Vec<IgnoredAny>,
     outbox: Outbox,
 }
 
@@ -44,7 +47,8 @@ impl Outline {
     /// Whether the session has nothing to do until its phone or its user acts.
     fn can_wait(&self) -> bool {
         let sends_event = matches!(self.outbox.lane, Lane::InFlight(InFlight { outgoing: Outgoing::Event { .. }, .. }));
-        let has_open_work = sends_event || !self.pending_commands.is_empty() || !self.waiting.is_empty();
+        let services = [&self.asked, &self.waiting, &self.pending_commands, &self.waiting_commands];
+        let has_open_work = sends_event || services.iter().any(|open| !open.is_empty());
         !has_open_work && (self.calls.is_empty() || self.plain_call().is_some())
     }
 

@@ -35,10 +35,6 @@ const AT_ONCE: usize = 16;
 const GROUP_TIMEOUT: Duration = Duration::from_millis(50);
 /// Sessions that can wait leave the processor to the links' tables of phones for this long at most.
 const FOLLOW_TIMEOUT: Duration = Duration::from_secs(10);
-/// With standby monitors there is no phone to wait for. Then more sessions at a link than this would take the processor
-/// from the phone pages, which sign in again in the first moment. So they wait for [`PAGES_FIRST`].
-const MANY: usize = 1_000;
-const PAGES_FIRST: Duration = Duration::from_millis(300);
 /// After this time a session counts as unable to start. The log already contains the reason.
 const START_TIMEOUT: Duration = Duration::from_secs(30);
 /// A takeover is recorded after this time, even if a link that keeps failing has never monitored all phones.
@@ -164,22 +160,18 @@ fn find_unserved(node: &Node, summaries: &SharedSummaries) -> Unserved {
 /// Works on all links side by side, because a slow phone system must not delay the sessions of another one.
 async fn start_by_link(node: &Arc<Node>, phones: &[Phone]) {
     let mut starting = Vec::new();
-    for (at, link) in node.links.iter().enumerate() {
+    for (at, _) in node.links.iter().enumerate() {
         let of_link = phones.iter().filter(|phone| phone.link == at).collect();
-        starting.push(start_when_followed(node, of_link, link.has_standby_monitors()));
+        starting.push(start_when_followed(node, of_link));
     }
     join_all(starting).await;
 }
 
 /// Starts the sessions of one link when it follows their phones, or after [`FOLLOW_TIMEOUT`].
-async fn start_when_followed(node: &Arc<Node>, phones: Vec<&Phone>, has_standby_monitors: bool) {
-    let pages_until = Instant::now() + PAGES_FIRST;
+async fn start_when_followed(node: &Arc<Node>, phones: Vec<&Phone>) {
     let (pending, mut answered) = tokio::sync::mpsc::channel(1);
     standby::follow(node, Purpose::Takeover, phones.iter().copied(), Some(pending));
     let _ = tokio::time::timeout(FOLLOW_TIMEOUT, answered.recv()).await;
-    if has_standby_monitors && phones.len() > MANY {
-        tokio::time::sleep_until(pages_until).await;
-    }
     start_all(node, &Vec::from_iter(phones.iter().map(|phone| phone.session.clone()))).await;
 }
 

@@ -9,11 +9,11 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use lyncpin_cluster::mutant::{Mutant, mutant};
+use lyncpin_core::dialog::profile::is_former_page;
 use lyncpin_protocol::sip::Message;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tracing::{debug, warn};
 
-use super::node::refusals::is_own_client;
 use crate::actor::node::Node;
 use crate::actor::node::flows::FlowHandle;
 pub use crate::actor::node::flows::FlowOptions;
@@ -114,13 +114,13 @@ pub async fn accept(node: Arc<Node>, stream: Stream, peer: SocketAddr, secure: b
     run_connection(node, stream, handle).await;
 }
 
-/// Rewrites the `User-Agent` of an INVITE from a socket if it names one of the node's own clients.
+/// Rewrites the `User-Agent` of an INVITE from a socket if it names the phone page of 0.9.0.
 ///
-/// Those clients connect in memory, and their features check the access. The session's record keeps the header, so the
+/// That client connects in memory, and its node checks the access. The session's record keeps the header, so the
 /// distinction also holds after a relay or a failover.
 fn mark_outside_client(invite: &mut Message) {
     let agent = invite.headers.get("User-Agent").unwrap_or_default();
-    if is_own_client(agent) {
+    if is_former_page(agent) {
         let marked = format!("(outside) {agent}");
         invite.headers.set("User-Agent", marked);
     }

@@ -5,13 +5,13 @@ use std::sync::Arc;
 
 use lyncpin_config::Cti;
 use lyncpin_core::call_records::monitored_call::{LegReport, Observer, PhoneTracker};
-use lyncpin_core::dialog::profile::is_phone_page;
 use lyncpin_core::link::InvokeId;
 use lyncpin_core::people::user_index::Appearance;
 use lyncpin_core::session::Session;
 use lyncpin_protocol::csta::{Event, Outcome, Service};
 use lyncpin_protocol::id::{SessionId, Timestamp};
 use serde::Deserialize;
+use serde::de::IgnoredAny;
 use tracing::warn;
 
 use super::phones::Phones;
@@ -28,20 +28,17 @@ const SWEEP_MS: u64 = 250;
 #[derive(Deserialize)]
 pub(super) struct ClientSession {
     pub appearance: Appearance,
-    dialog: Client,
+    /// The phone page or a program controls the phone.
+    control: Option<IgnoredAny>,
 }
 
-/// The member of a dialog that names its client.
-#[derive(Deserialize)]
-struct Client {
-    user_agent: String,
-}
-
-/// The session of a client that controls this phone, also at the other node. That of the phone page goes first.
+/// A session that controls this phone, also at the other node. That of the phone page goes first.
 pub(super) fn client_session(node: &Node, phones: &Phones, device: &str) -> Option<ClientSession> {
-    let load = |id: &SessionId| part_of::<Session, ClientSession>(&node.records.store().read(&record::key(id))?).ok();
-    let ids = phones.sessions_of(device);
-    ids.iter().filter(|id| !id.is_watch()).filter_map(load).max_by_key(|one| is_phone_page(&one.dialog.user_agent))
+    let load = |id: &SessionId| {
+        let session = part_of::<Session, ClientSession>(&node.records.store().read(&record::key(id))?).ok();
+        session.filter(|session| !id.is_watch() || session.control.is_some())
+    };
+    phones.sessions_of(device).iter().filter_map(load).max_by_key(|one| one.control.is_some())
 }
 
 /// The trackers of one link. An idle phone has none.
@@ -151,10 +148,10 @@ impl Legs {
         let mut history_users = Vec::new();
         let (phone, users) = if let Some(owners) = owners(&self.node, numbers, device, self.is_watched) {
             owners
-        } else if let Some(ClientSession { appearance, dialog }) = client_session(&self.node, phones, device) {
+        } else if let Some(ClientSession { appearance, control }) = client_session(&self.node, phones, device) {
             let user = appearance.sip.clone();
             // A site's token controls a phone through the phone page, without a sign-in.
-            if is_phone_page(&dialog.user_agent) {
+            if control.is_some() {
                 (appearance, vec![user])
             } else {
                 history_users.push(user);

@@ -24,6 +24,7 @@ use lyncpin_core::session::config::SessionConfig;
 use lyncpin_core::session::effect::NextHop;
 use lyncpin_cti::centre::CentreBoard;
 use lyncpin_protocol::id::SessionId;
+use parking_lot::Mutex;
 
 use self::call_service::{CallService, Family};
 use self::flows::{FarFlows, FlowOptions, Flows};
@@ -35,6 +36,7 @@ use self::refusals::{Refusals, RefusedPhones};
 use self::routes::Routes;
 use self::takeovers::{LastTakeover, Takeovers};
 use crate::actor::peers::FeatureService;
+use crate::actor::watches::machine::Watches;
 use crate::calls::CallFeed;
 use crate::clock::Clock;
 use crate::counters::Counters;
@@ -94,6 +96,8 @@ pub struct Node {
     pub call_feed: Arc<CallFeed>,
     pub last_takeover: LastTakeover,
     pub takeovers: Takeovers,
+    /// The phone page enters who is signed in, and the scheduler everything else.
+    pub watches: Mutex<Watches>,
     pub history: History,
     pub name_of: NameOf,
     /// The contact centres' reports about people.
@@ -141,6 +145,7 @@ impl Node {
             recent_callers: RecentCallers::default(),
             last_takeover: LastTakeover::default(),
             takeovers: Takeovers::default(),
+            watches: Mutex::default(),
             history: History::open(&config.history, None),
             name_of: Arc::new(|_| String::new()),
             centre: Arc::default(),

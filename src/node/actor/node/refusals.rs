@@ -90,18 +90,6 @@ pub(crate) fn line_of(invite: &Message) -> String {
     }
 }
 
-/// The beginning of the `User-Agent` of the phone page's own sessions.
-pub const PAGE_AGENT: &str = "Lyncpin-phone-page/";
-/// The `User-Agent` of the acceptance test.
-pub const TEST_AGENT: &str = "Lyncpin-acceptance-test";
-
-/// Whether the client is part of a node. Its sign-ins show nothing about those from Lync.
-///
-/// An outside client cannot pass for one, because its connection rewrites such a `User-Agent`.
-pub fn is_own_client(user_agent: &str) -> bool {
-    user_agent.starts_with(PAGE_AGENT) || user_agent == TEST_AGENT
-}
-
 /// Each kind is judged alone, so that one that works does not hide one that fails.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Attempt {

@@ -77,8 +77,12 @@ impl Routes {
         let previous = table.former(&session.id);
         let last_flows = previous.as_ref().map(|handle| handle.last_flows.clone()).unwrap_or_default();
         let handle = SessionHandle::new(Arc::new(recipients), last_flows.clone());
-        if let Some(flow) = table.router.started(&session.id, dialog(session), handle.clone()) {
-            last_flows.set(flow);
+        if let Some(dialog) = dialog(session) {
+            if let Some(flow) = table.router.started(&session.id, dialog, handle.clone()) {
+                last_flows.set(flow);
+            }
+        } else {
+            table.router.started_without_dialog(&session.id, handle.clone());
         }
         table.set_system(session);
         let superseded = table.take_endpoint(session, handle, is_new);
@@ -91,7 +95,7 @@ impl Routes {
     pub fn enter_call(&self, call: &SessionId, recipients: SessionMail) {
         let mut table = self.write();
         let _former = table.former(call);
-        table.router.call_started(call, SessionHandle::new(Arc::new(recipients), LastFlows::default()));
+        table.router.started_without_dialog(call, SessionHandle::new(Arc::new(recipients), LastFlows::default()));
         drop(table);
     }
 
@@ -118,7 +122,7 @@ impl Routes {
     pub(crate) fn leave(&self, session: &Session) {
         let mut table = self.write();
         let _former = table.former(&session.id);
-        table.router.stopped(&session.id, dialog(session));
+        table.router.stopped(&session.id, dialog(session).unwrap_or_default());
         table.systems.remove(&session.id);
         if let Some(endpoint) = endpoint_key(session)
             && table.endpoints.get(endpoint.as_str()).is_some_and(|held| held.session == session.id)
@@ -133,7 +137,9 @@ impl Routes {
     /// its pending request.
     pub(crate) fn rest(&self, session: &Session, flow: FlowId) {
         self.leave(session);
-        self.write().router.keep_flow(&session.id, flow);
+        if !session.is_watch() {
+            self.write().router.keep_flow(&session.id, flow);
+        }
     }
 
     /// For a session that has stopped here and now belongs to another node.
@@ -316,8 +322,9 @@ impl Table {
     }
 }
 
-fn dialog(session: &Session) -> (&str, &str) {
-    (&session.dialog.call_id, &session.dialog.remote_tag)
+fn dialog(session: &Session) -> Option<(&str, &str)> {
+    let dialog = &session.client.as_ref()?.dialog;
+    Some((&dialog.call_id, &dialog.remote_tag))
 }
 
 /// `None` without an epid: a second computer of the user cannot be distinguished from an old endpoint.
@@ -326,7 +333,7 @@ pub(crate) fn endpoint_key(session: &Session) -> Option<String> {
 }
 
 fn endpoint_of(session: &Session, device: &str) -> Option<String> {
-    let epid = session.dialog.epid.as_deref()?;
+    let epid = session.client.as_ref()?.dialog.epid.as_deref()?;
     Some(format!("{}\n{epid}\n{device}", session.appearance.sip.to_ascii_lowercase()))
 }
 

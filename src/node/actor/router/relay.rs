@@ -6,7 +6,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use lyncpin_core::session::deadline;
 use lyncpin_core::session::effect::NextHop;
 use lyncpin_core::session::input::FlowId;
 use lyncpin_protocol::id::{SessionId, Timestamp};
@@ -37,9 +36,8 @@ pub async fn relay_to(node: &Arc<Node>, owner: &str, flow: FlowId, text: &[u8]) 
     let Some((peer, secure)) = node.flows.peer_of(flow) else { return true };
     node.far_flows.relayed().insert(flow);
     let request = PeerRequest::Message { flow: flow.0, peer, secure };
-    let text = deadline::for_other_node(text, node.clock.now());
     node.counters.count("relay", "sent");
-    matches!(node.call_with_lease(owner, &request, &text).await, Ok(PeerReply::Taken))
+    matches!(node.call_with_lease(owner, &request, text).await, Ok(PeerReply::Taken))
 }
 
 /// Relays a message to the node that owns its call. [`relay_to`] does this for a session.

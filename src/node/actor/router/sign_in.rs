@@ -13,9 +13,9 @@ use bytes::Bytes;
 use futures_util::future::{FutureExt, ready};
 use lyncpin_core::attempts::Repeats;
 use lyncpin_core::dialog::out_of_dialog::{Outside, outside};
-use lyncpin_core::dialog::profile::is_phone_page;
+use lyncpin_core::dialog::profile::is_former_page;
 use lyncpin_core::dialog::refusal::{Refusal, TryLater};
-use lyncpin_core::dialog::sign_in::{self, SignIn, refuse};
+use lyncpin_core::dialog::sign_in::{self, STATION, SignIn, refuse};
 use lyncpin_core::dialog::transaction::OpenRequest;
 use lyncpin_core::routing::Accepted;
 use lyncpin_core::session::effect::Effect;
@@ -28,7 +28,7 @@ use tracing::{info, warn};
 
 use crate::actor::node::Node;
 use crate::actor::node::flows::FlowHandle;
-use crate::actor::node::refusals::{Attempt, cut, is_own_client, line_of};
+use crate::actor::node::refusals::{Attempt, cut, line_of};
 use crate::actor::peer_request::PeerReply;
 use crate::actor::record::{self, Expected};
 use crate::actor::router::{self, relay};
@@ -103,7 +103,7 @@ fn commit_and_start(
         let signing_in = async {
             let mut done = resolve_commit(&node, &session, commit.await).await;
             if is_taken_by_page(&node, &done)
-                && !is_own_client(&session.dialog.user_agent)
+                && session.is_lync()
                 && let Some(free_phone) = node.refusals.free_phone.get()
                 && (free_phone.0)(session.appearance.clone()).await
             {
@@ -123,7 +123,7 @@ fn commit_and_start(
 fn is_taken_by_page(node: &Node, done: &Result<u64, CommitRefused>) -> bool {
     let Err(CommitRefused::Refused(StoreRefusal::Claimed { claim, holder_key, .. })) = done else { return false };
     let Ok(Some(holder)) = node.records.load::<Session>(holder_key) else { return false };
-    claim.starts_with("station/") && is_phone_page(&holder.value.dialog.user_agent)
+    claim.starts_with(STATION) && !holder.value.is_lync()
 }
 
 /// After an unresolved failure, the record may exist nevertheless. Then the commit counts as successful.
@@ -221,7 +221,7 @@ pub(in crate::actor) fn cancel_here(node: &Arc<Node>, flow: &FlowHandle, request
 
 /// Answers a cancelled INVITE (RFC 3261 §9.2) whose session was committed meanwhile, and removes the record.
 pub(in crate::actor) fn end_cancelled(node: &Arc<Node>, flow: FlowId, session: &Session, version: u64) {
-    if let Some(unconfirmed) = &session.unconfirmed {
+    if let Some(unconfirmed) = session.client.as_ref().and_then(|client| client.unconfirmed.as_ref()) {
         let mut response = unconfirmed.open.response(487, reason_of(487), Some(session.id.as_str()));
         response.headers.push("Server", &node.session_config.load().product);
         node.flows.send(flow, response.to_bytes());
@@ -274,15 +274,15 @@ fn finish_sign_in(
             }
             info!(
                 session = %session.id, user = %session.appearance.sip, device = %masked(&session.appearance.device),
-                link = %session.link, profile = session.profile.name(), "session opened"
+                link = %session.link, profile = session.client_name(), "session opened"
             );
-            node.counters.count("sign_in", session.profile.name());
-            node.record_sign_in(session);
-            if !is_own_client(&session.dialog.user_agent) {
+            if let Some(client) = session.client.as_ref().filter(|_| session.is_lync()) {
+                node.counters.count("sign_in", client.profile.name());
+                node.record_sign_in(session, client.profile);
                 node.refusals.attempts.succeeded(&Attempt::LyncSignIn, &session.appearance.sip);
             }
         }
-        Err(CommitRefused::Refused(StoreRefusal::Claimed { claim, holder, .. })) if claim.starts_with("station/") => {
+        Err(CommitRefused::Refused(StoreRefusal::Claimed { claim, holder, .. })) if claim.starts_with(STATION) => {
             let (name, address) = ((node.name_of)(&holder), holder.trim_start_matches("sip:"));
             let who = if name.is_empty() { address.to_owned() } else { format!("{name} ({address})") };
             refuse_phone_in_use(node, flow, session, (open, &invite), &format!("the phone is used by {who} {client}"));
@@ -332,7 +332,7 @@ fn refused(node: &Node, refusal: Option<Refusal>, user: &str, invite: &Message) 
     node.record_refusal(user, name, invite);
     // Clients retry by themselves, so repeated refusals suggest a fault only while this node has no session.
     let repeats = if node.routes.sessions_count() == 0 { Repeats::Count } else { Repeats::Ignore };
-    if !is_own_client(agent) {
+    if !is_former_page(agent) {
         node.refusals.attempts.failed(Attempt::LyncSignIn, &cut(user), name, repeats, node.clock.now());
     }
     let line = masked_head(&line_of(invite));

@@ -5,6 +5,7 @@ use std::collections::VecDeque;
 
 use actix::{AsyncContext, Context};
 use bytes::Bytes;
+use lyncpin_core::session::LyncClient;
 use lyncpin_core::session::config::TIMER_F_MS;
 use lyncpin_core::session::effect::NextHop;
 use lyncpin_core::session::input::{FlowId, Input};
@@ -123,6 +124,10 @@ impl SessionActor {
         self.is_open(recent.flow) && is_copy(&recent.bytes, answer)
     }
 
+    fn has_client_that(&self, is_so: impl FnOnce(&LyncClient) -> bool) -> bool {
+        self.session.client.as_deref().is_some_and(is_so)
+    }
+
     fn is_open(&self, flow: FlowId) -> bool {
         self.node.flows.if_open(flow) != FlowId::GONE
     }
@@ -136,9 +141,9 @@ impl SessionActor {
             }
         }
 
-        let hops = match Message::parse(&answer) {
-            Ok(message) => self.session.hops_of_answer(&self.node.session_config.load(), &message),
-            Err(_) => Vec::new(),
+        let hops = match (&self.session.client, Message::parse(&answer)) {
+            (Some(client), Ok(message)) => client.hops_of_answer(&self.node.session_config.load(), &message),
+            _ => Vec::new(),
         };
         self.answers.in_flight.push_back(Rerouted { answer, hops: hops.into() });
         self.try_next_hop(self.answers.in_flight.len() - 1, ctx);
@@ -186,7 +191,7 @@ impl SessionActor {
 
     /// The next messages use the same connection, unless events are in progress on another one.
     fn note_sent(&self, flow: FlowId) {
-        if !self.session.is_in_series() || !self.is_open(self.last_flows.sent()) {
+        if !self.has_client_that(LyncClient::is_in_series) || !self.is_open(self.last_flows.sent()) {
             self.last_flows.set_sent(flow);
         }
     }
@@ -259,7 +264,7 @@ impl SessionActor {
                 for (_, answer) in std::mem::take(&mut self.answers.undelivered) {
                     self.answer_elsewhere(answer, ctx);
                 }
-                if self.session.is_held_back() {
+                if self.has_client_that(LyncClient::is_held_back) {
                     self.step(Input::Reachable, ctx);
                 }
             }
@@ -273,7 +278,7 @@ impl SessionActor {
         if is_broken && let Some(lost) = self.answers.recent.take_if(may_be_lost) {
             self.answer_elsewhere(lost.bytes, ctx);
         }
-        if self.last_flows.requested() == flow && self.session.has_unanswered() {
+        if self.last_flows.requested() == flow && self.has_client_that(LyncClient::has_unanswered) {
             self.step(Input::FlowLost, ctx);
         }
     }
@@ -283,7 +288,8 @@ impl SessionActor {
     pub(super) fn has_left_flow(&mut self, now: Timestamp) -> bool {
         let received_on = self.last_flows.received();
         let has_moved = received_on != self.last_flows.requested() && self.is_open(received_on);
-        let is_lost = (has_moved || self.answers.has_client_moved) && self.session.is_event_overdue(now);
+        let is_lost =
+            (has_moved || self.answers.has_client_moved) && self.has_client_that(|client| client.is_event_overdue(now));
         if is_lost {
             self.last_flows.set_sent(received_on);
         }

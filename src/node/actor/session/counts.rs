@@ -106,7 +106,7 @@ impl SessionActor {
                 warn!(session = %self.session.id, device, reason = name);
             }
             Note::AnswersNoEvents => {
-                let agent = self.session.dialog.user_agent.as_str();
+                let agent = self.session.client.as_ref().map(|client| client.dialog.user_agent.as_str());
                 info!(session = %self.session.id, agent, "no answer to events; from now on each is sent at once");
             }
             Note::Resolved { service, resolution } => {

@@ -12,7 +12,7 @@ use super::mail::Mail;
 use crate::actor::messages::{FromLink, Prioritise, SessionNotice, StopForSwitchover, StopOutcome};
 use crate::actor::node::hops::DeliveryStatus;
 use crate::actor::node::phone_links;
-use crate::actor::node::refusals::{Attempt, is_own_client};
+use crate::actor::node::refusals::Attempt;
 use crate::actor::node::session_handle::Inbound;
 use crate::actor::{router, user_profile};
 use crate::supervision::child::SupervisorCommand;
@@ -35,6 +35,9 @@ impl SessionActor {
             SessionNotice::BindAgain { .. } | SessionNotice::LeaveLink { .. } => {}
             SessionNotice::PhoneChosen { key } => self.phone_chosen(key.as_deref(), ctx),
             SessionNotice::FlowClosed { flow, is_broken } => self.flow_closed(flow, is_broken, ctx),
+            SessionNotice::Command { command, arrived, reply } => self.on_command(command, arrived, reply, ctx),
+            SessionNotice::Assign(assignment) => self.step(Input::Assign(assignment), ctx),
+            SessionNotice::ReadSettings => self.step(Input::ReadSettings, ctx),
         }
     }
 }
@@ -49,10 +52,6 @@ impl Handler<Inbound> for SessionActor {
 
 impl SessionActor {
     pub(super) fn on_sip(&mut self, mut inbound: Inbound, ctx: &mut Context<Self>) {
-        if inbound.message.as_deref_mut().is_some_and(|request| self.move_to_named_server(request, ctx)) {
-            // The session must first learn that it has left its link.
-            return self.mail.push_front(Mail::Sip(inbound));
-        }
         let Some(mut message) = inbound.message.take() else { return };
         self.node.takeovers.outages.lock().expire(&mut message);
         let is_request = message.method().is_some();
@@ -63,18 +62,18 @@ impl SessionActor {
             flow = self.node.flows.if_open(flow);
         }
 
-        if !self.session.dialog.owns(&message) {
+        let Some(client) = self.session.client.as_ref().filter(|client| client.dialog.owns(&message)) else {
             if is_request {
                 router::answer_481(&self.node, flow, &message);
             }
             return;
-        }
+        };
+        let next_attempt = client.dialog.is_given_up_by(&message).then(|| message.clone());
         if is_request && flow != FlowId::GONE {
             // Requests only: an answer may arrive over a connection that the dialog no longer uses.
             self.received_over(flow);
         }
 
-        let next_attempt = if self.session.dialog.is_given_up_by(&message) { Some(message.clone()) } else { None };
         let input = if is_request { Input::Request { flow, message } } else { Input::Response { message } };
         self.postpone_outage_report();
         self.step(input, ctx);
@@ -87,7 +86,7 @@ impl SessionActor {
 
     /// Moves this session's phone to the front of the link's queue if a request waits. A sign-in keeps its place.
     pub(super) fn hurry_if_user_waits(&self) {
-        if self.session.waiting.is_empty() || self.session.monitors.is_empty() {
+        if self.session.waiting.is_empty() || !self.session.wants_monitor() {
             return;
         }
         if let Some(mail) = &self.table {
@@ -210,35 +209,43 @@ impl SessionActor {
 // Reports to the node whether a session's requests reach its front end.
 
 impl SessionActor {
-    fn front_end(&self) -> NextHop {
-        self.session.dialog.next_hop(true, self.node.session_config.load().via_transport == "TLS")
+    /// `None`: it is a watch.
+    fn front_end(&self) -> Option<NextHop> {
+        Some(
+            self.session.client.as_ref()?.dialog.next_hop(true, self.node.session_config.load().via_transport == "TLS"),
+        )
     }
 
     pub(super) fn event_attempt(&self) -> Attempt {
-        Attempt::Event { front_end: self.front_end().host }
+        Attempt::Event { front_end: self.front_end().map(|hop| hop.host).unwrap_or_default() }
     }
 
-    /// In a failover test, the next keep-alive is due at once. It takes the way of an event.
+    /// In a failover test, the next keep-alive is due at once. It takes the way of an event. So does that of a page of
+    /// 0.9.0, which ends the session if that node has stopped.
     pub(super) fn test_front_end_if_wanted(&mut self) {
-        self.is_tester =
-            self.session.keepalive_at.is_some() && self.node.hops.front_ends.add_tester(|| self.front_end());
-        if self.is_tester {
-            self.session.keepalive_at = Some(self.now());
+        let (now, is_lync) = (self.now(), self.session.is_lync());
+        let is_secure = self.node.session_config.load().via_transport == "TLS";
+        let Some(client) = self.session.client.as_mut().filter(|client| client.keepalive_at.is_some()) else { return };
+        self.is_tester = is_lync && self.node.hops.front_ends.add_tester(|| client.dialog.next_hop(true, is_secure));
+        if self.is_tester || !is_lync {
+            client.keepalive_at = Some(now);
         }
     }
 
     /// A client without a front end may simply have been switched off.
     pub(super) fn count_undeliverable(&mut self) {
-        let dialog = &self.session.dialog;
-        if !dialog.routes.is_empty() && !is_own_client(&dialog.user_agent) {
-            self.unreached = Some(self.node.hops.front_ends.report_unreached(self.front_end()));
+        if self.session.is_lync() && self.session.client.iter().any(|client| !client.dialog.routes.is_empty()) {
+            self.unreached = self.front_end().map(|hop| self.node.hops.front_ends.report_unreached(hop));
         }
     }
 
     pub(super) fn count_answer(&mut self, status: u16) {
         self.unreached = None;
-        if status >= 200 && std::mem::take(&mut self.is_tester) {
-            self.node.hops.front_ends.record_answer(&self.front_end(), status);
+        if status >= 200
+            && std::mem::take(&mut self.is_tester)
+            && let Some(hop) = self.front_end()
+        {
+            self.node.hops.front_ends.record_answer(&hop, status);
         }
         let attempts = &self.node.refusals.attempts;
         if status == 200 && attempts.has_refused_events() {

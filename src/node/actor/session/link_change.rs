@@ -6,13 +6,12 @@
 use std::sync::Arc;
 
 use actix::{AsyncContext, Context, WrapFuture};
-use lyncpin_core::dialog::profile::is_phone_page;
-use lyncpin_core::failover::server_choice::{self, Requester};
+use lyncpin_core::failover::server_choice::Requester;
+use lyncpin_core::session::command::Command;
 use lyncpin_core::session::input::Input;
-use lyncpin_core::session::{Session, deadline, outdate_message_lamp};
+use lyncpin_core::session::{Session, outdate_message_lamp};
 use lyncpin_protocol::csta::{Event, EventBody, Failure, Outcome, Service};
 use lyncpin_protocol::id::Timestamp;
-use lyncpin_protocol::sip::Message;
 use tracing::debug;
 
 use super::SessionActor;
@@ -23,7 +22,7 @@ use crate::actor::node::phone_links;
 /// Why a session keeps its link although another one may be better.
 ///
 /// ```text
-/// Free ── a request names its server ─▶ ForRequest ── it is sent or refused ─▶ ForCall ── no call, or no server ─▶ Free
+/// Free ── a command names its server ─▶ ForRequest ── it is sent or refused ─▶ ForCall ── no call, or no server ─▶ Free
 /// ```
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Stay {
@@ -130,14 +129,11 @@ impl SessionActor {
         true
     }
 
-    /// Returns whether the session has moved to the server that a request [names](named_server). If it cannot move, the
-    /// request expires, so that no other server gets it.
-    pub(super) fn move_to_named_server(&mut self, request: &mut Message, ctx: &mut Context<Self>) -> bool {
-        let Some(name) = server_choice::of(request) else { return false };
-        let Session { dialog, link, appearance, calls, pending_commands, waiting, .. } = &self.session;
-        if !is_phone_page(&dialog.user_agent) || !dialog.owns(request) {
-            return false;
-        }
+    /// Returns whether the session has moved to the server that a command names. If it cannot move, the command expires,
+    /// so that no other server gets it.
+    pub(super) fn move_to_named_server(&mut self, command: &mut Command, ctx: &mut Context<Self>) -> bool {
+        let Some(name) = command.server.as_deref() else { return false };
+        let Session { link, appearance, calls, pending_commands, waiting, .. } = &self.session;
         if name == link.as_str() {
             self.stay = Stay::ForRequest;
             return false;
@@ -148,7 +144,7 @@ impl SessionActor {
         let is_idle = calls.is_empty() && !services.any(Service::changes_world);
         let named = self.node.links.of_system(&appearance.system).find(|link| link.name == name).cloned();
         let Some(named) = named.filter(|link| is_idle && link.has_current_callers()) else {
-            deadline::set(request, Timestamp(0));
+            command.deadline = Timestamp(0);
             return false;
         };
         self.change_link(&named, ctx);

@@ -36,7 +36,7 @@ pub(super) enum Mail {
 impl Mail {
     fn may_join_batch(&self) -> bool {
         match self {
-            Self::Sip(_) => true,
+            Self::Sip(_) | Self::Notice(SessionNotice::Command { .. }) => true,
             Self::FromLink(input) => Batch::accepts(input),
             Self::Notice(_) | Self::Delivery(_) | Self::Timer(_) | Self::Switchover(..) | Self::Stop => false,
         }

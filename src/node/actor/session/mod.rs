@@ -14,6 +14,7 @@
 //! only the lease, unless the machine asks for a confirmation that this node still owns the session.
 
 mod answers;
+mod commands;
 mod counts;
 mod handlers;
 mod link_change;
@@ -26,8 +27,8 @@ use std::sync::Arc;
 use actix::{Actor, ActorContext, ActorFutureExt, Addr, AsyncContext, Context, SpawnHandle, WrapFuture};
 use lyncpin_cluster::mutant::{Mutant, mutant};
 use lyncpin_cluster::runtime::check_in_simulation;
-use lyncpin_core::dialog::profile::is_phone_page;
 use lyncpin_core::people::user_index::Appearance;
+use lyncpin_core::session::command::{CommandId, CommandResult};
 use lyncpin_core::session::effect::{Effect, EndReason};
 use lyncpin_core::session::input::{FlowId, Input};
 use lyncpin_core::session::{Batch, OpenQueries, Session};
@@ -35,6 +36,7 @@ use lyncpin_cti::{LinkFailed, RequestId};
 use lyncpin_protocol::csta::Service;
 use lyncpin_protocol::id::Timestamp;
 use lyncpin_protocol::sip;
+use tokio::sync::mpsc;
 use tracing::{error, info};
 
 use self::answers::Answers;
@@ -72,6 +74,8 @@ pub struct SessionActor {
     version: u64,
     last_flows: LastFlows,
     answers: Answers,
+    /// Those who wait for the result of a command. If this actor exits, they repeat it.
+    senders: Vec<(CommandId, mpsc::Sender<CommandResult>)>,
     link: Option<Arc<LinkMail>>,
     /// The link's table of phones, which queues the services that may wait.
     table: Option<Arc<TableMail>>,
@@ -145,6 +149,7 @@ impl SessionActor {
             version,
             last_flows,
             answers: Answers::default(),
+            senders: Vec::new(),
             link: None,
             table: None,
             timer: None,
@@ -227,6 +232,7 @@ impl SessionActor {
             Input::Request { flow, message } => router::answer_500(&self.node, *flow, message),
             // A snapshot replaces the lost event.
             Input::PbxEvent { .. } => self.inputs.push_back(Input::Missed),
+            Input::Command(command) => self.answer_command(command.id, &CommandResult::Unknown),
             _ => {}
         }
     }
@@ -347,6 +353,7 @@ impl SessionActor {
         match effect {
             Effect::Respond { flow, message, others } => self.respond(flow, &message, &others, ctx),
             Effect::Send { message, next_hop } => self.send(message, next_hop, ctx),
+            Effect::Answer { id, result } => self.answer_command(id, &result),
             Effect::Invoke { request_id, service, deadline } => {
                 if !self.invoke(request_id, service, deadline) {
                     self.inputs.push_back(Input::Completed { request_id, result: Err(LinkFailed::NotSent) });
@@ -371,17 +378,19 @@ impl SessionActor {
 
     /// Whether a service may wait in the link's queue. Those that only synchronise the session with its phone may.
     fn may_be_queued(&self, request_id: RequestId, service: &Service) -> bool {
-        let Session { pending_commands, waiting, monitors, dialog, .. } = &self.session;
-        let is_sign_in = monitors.is_empty();
+        let Session { pending_commands, waiting, .. } = &self.session;
         // The session needs the service itself: the client has not requested it.
         let is_own = !pending_commands.iter().any(|pending| pending.request_id == request_id);
-        let has_command = pending_commands.iter().any(|pending| !pending.open.is_query);
+        let has_command = pending_commands.iter().any(|pending| !pending.reply_to.is_query());
         match service {
-            Service::MonitorStart { .. } => !is_sign_in || is_phone_page(&dialog.user_agent),
+            Service::MonitorStart { .. } => self.session.wants_monitor(),
             Service::SnapshotDevice { .. } | Service::SnapshotCall { .. } => {
                 is_own && !has_command && waiting.is_empty()
             }
-            Service::GetDoNotDisturb { .. } | Service::GetForwarding { .. } => is_own,
+            Service::GetDoNotDisturb { .. }
+            | Service::GetForwarding { .. }
+            | Service::GetMessageWaitingIndicator { .. }
+            | Service::GetCstaFeatures { .. } => is_own,
             _ => false,
         }
     }
@@ -393,7 +402,7 @@ impl SessionActor {
         if self.may_be_queued(request_id, &service)
             && let Some(table) = &self.table
         {
-            let is_sign_in = self.session.monitors.is_empty();
+            let is_sign_in = self.session.is_signing_in();
             let recorded = self.session.recorded_setting(&service);
             let Session { calls, pbx_call_ids, .. } = &self.session;
             let known_calls = calls.0.keys().map(|call| pbx_call_ids.get(call).unwrap_or(call).clone()).collect();
@@ -426,7 +435,7 @@ impl SessionActor {
             None => self.inputs.push_back(Input::LinkDown),
         }
         if let Some(table) = &self.table
-            && !self.session.monitors.is_empty()
+            && self.session.wants_monitor()
         {
             let device = self.node.session_config.load().device_id(&self.session.appearance);
             // Err: the link's mailbox is full. The phone then counts from its MonitorStart on.
@@ -443,7 +452,7 @@ impl SessionActor {
     }
 
     fn end(&mut self, reason: EndReason, ctx: &mut Context<Self>) {
-        if !self.session.is_watch() {
+        if self.session.is_lync() {
             info!(session = %self.session.id, user = %self.session.appearance.sip, reason = reason.name(), "session closed");
             self.node.counters.count("session_end", reason.name());
             self.node.record_session_end(&self.session, reason);

@@ -51,6 +51,9 @@ pub fn start(node: &Arc<Node>, id: &SessionId, starter: Starter) {
     let version = loaded.version;
     let node = node.clone();
     session.begin_as_recorded();
+    if session.is_watch() && loaded.claims.holder(&session.appearance.station_claim()).is_none() {
+        session.forget_control();
+    }
     if let Some(other) = phone_links::replacement(&node, &session.appearance, &session.link, Requester::Resumed) {
         // An earlier actor of this session may still be bound.
         unbind(&node, &session);

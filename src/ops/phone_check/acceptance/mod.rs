@@ -1,4 +1,4 @@
-//! The acceptance test: three clients sign in as Lync's do, and try every service with real calls.
+//! The acceptance test: borrows three users' phones, and tries every service with real calls.
 //!
 //! The node runs it, so it ends in order without the administrator who began it.
 
@@ -20,7 +20,6 @@ use lyncpin_node::actor::worker_threads::WorkerThreads;
 use lyncpin_node::runtime::spawn_task;
 use lyncpin_node::supervision::spec::ChildSpec;
 use lyncpin_people::files::is_generated;
-use lyncpin_phone_page::InnerFrontEnd;
 use lyncpin_protocol::text::counted;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
@@ -33,7 +32,6 @@ use self::trial::Trial;
 pub struct Acceptance {
     node: Arc<Node>,
     threads: WorkerThreads,
-    inner: InnerFrontEnd,
     /// Each with its phone system.
     links: Vec<(Cti, Option<String>)>,
     view: Mutex<AcceptanceView>,
@@ -60,13 +58,12 @@ impl Feature for Acceptance {
 }
 
 impl Acceptance {
-    pub fn new(context: &Context<'_>, inner: InnerFrontEnd) -> Self {
+    pub fn new(context: &Context<'_>) -> Self {
         let Context { config, node, threads, .. } = *context;
         let links = config.cti.iter().map(|link| (link.clone(), config.system_of(link))).collect();
         Self {
             node: node.clone(),
             threads: threads.for_others(),
-            inner,
             links,
             view: Mutex::default(),
             is_stopped: AtomicBool::new(false),
@@ -145,16 +142,15 @@ impl Acceptance {
     }
 
     fn phone(&self, entry: Appearance) -> Phone {
-        self.inner.connect(&self.node, &self.threads);
         let link = self.links.iter().find(|(_, system)| *system == entry.system).map(|(link, _)| link.clone());
-        Phone::new(self.inner.tester(&entry.sip, &entry.line), entry, link.unwrap_or_default())
+        Phone::new(self.node.clone(), self.threads.clone(), entry, link.unwrap_or_default())
     }
 
     async fn run(self: Arc<Self>, entries: [Appearance; 3]) {
         let trial = Trial::new(&self, entries.map(|entry| self.phone(entry)));
         let ended = trial.run().await;
         for phone in &trial.phones {
-            phone.sign_out().await;
+            phone.give_back().await;
         }
         let mut view = self.view.lock();
         for name in scenes::PREPARATIONS.into_iter().chain(scenes::SCENES.map(|(_, name, _)| name)) {

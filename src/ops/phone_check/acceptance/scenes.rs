@@ -2,12 +2,12 @@
 
 use std::sync::atomic::Ordering;
 
+use lyncpin_core::session::shown::Phase::{Held, Incoming, Talking};
 use lyncpin_http::Trouble;
-use lyncpin_node::client::Phase::{Alerting, Held, Talking};
-use lyncpin_node::client::{CallView, Reply, Unanswered};
+use lyncpin_protocol::csta::{ConnectionId, Service};
 
 use super::StepResult;
-use super::phone::Phone;
+use super::phone::{Call, Phone};
 use super::settings::Setting;
 use super::trial::{Break, Trial};
 use crate::phone_check::function::{
@@ -62,7 +62,6 @@ pub(super) enum Scene {
 impl Trial<'_> {
     pub(super) async fn play(&self, (scene, name, leaf): (Scene, &str, &str)) -> Result<(), Break> {
         let [first, second, third] = &self.phones;
-        let client = &first.client;
         self.needs(name, first.offers(leaf) && (scene != Scene::Decline || first.link.address.system.can_decline()))?;
         let has_left = async || first.has("has left the call", []).await.map(drop);
         let is_back = async || first.has("talks again", [Talking]).await.map(drop);
@@ -71,46 +70,51 @@ impl Trial<'_> {
             has_left().await
         };
         match scene {
-            Scene::End => self.command(name, first, client.hang_up(&self.talk().await?), has_left()).await,
+            Scene::End => self.command(name, first, first.hang_up(&self.talk().await?), has_left()).await,
             Scene::Resume => {
-                let call = self.held().await?;
+                let call = first.connection(&self.held().await?);
                 // Resuming can be tried even if the snapshot is wrong.
-                if let Err(ended @ Break::Test(_)) = self.step(SEE, self.compare_snapshot(first)).await {
+                if let Err(ended @ Break::Test(_)) = self.step(SEE, first.compare_snapshot()).await {
                     return Err(ended);
                 }
-                self.command(name, first, client.retrieve(&call), is_back()).await
+                self.command(name, first, Service::RetrieveCall { call }, is_back()).await
             }
-            Scene::EndHeld => self.command(name, first, client.hang_up(&self.held().await?), has_left()).await,
+            Scene::EndHeld => self.command(name, first, first.hang_up(&self.held().await?), has_left()).await,
             Scene::Digits => {
-                self.step(name, first.does(client.send_digits(&self.talk().await?, "5"))).await?;
+                let connection = first.connection(&self.talk().await?);
+                self.step(name, first.does(Service::GenerateDigits { connection, characters: "5".to_owned() })).await?;
                 self.note(name, StepResult::Accepted, None);
                 Ok(())
             }
             Scene::Decline => {
-                self.command(name, first, client.hang_up(&self.call(second, first).await?), has_left()).await
+                self.command(name, first, first.hang_up(&self.call(second, first).await?), has_left()).await
             }
             Scene::Redirect => {
-                let ringing = self.call(second, first).await?;
-                self.command(name, first, client.deflect(&ringing, third.line()), is_passed_on()).await
+                let call = first.connection(&self.call(second, first).await?);
+                self.command(name, first, Service::DeflectCall { call, to: third.line() }, is_passed_on()).await
             }
             Scene::TransferAtOnce => {
-                let call = self.talk().await?;
-                self.command(name, first, client.blind_transfer(&call, third.line()), is_passed_on()).await
+                let active = first.connection(&self.talk().await?);
+                let transfer = Service::SingleStepTransferCall { active, to: third.line() };
+                self.command(name, first, transfer, is_passed_on()).await
             }
             Scene::Add => {
-                let is_added = third.shows("is in the call", |view| view.calls().first().map(drop));
-                self.command(name, first, client.join(&self.talk().await?, third.line()), is_added).await
+                let active = first.connection(&self.talk().await?);
+                let add = Service::SingleStepConferenceCall { active, join: third.line(), participation: None };
+                self.command(name, first, add, third.shows("is in the call", |calls| calls.first().map(drop))).await
             }
             Scene::Switch => {
                 let [held, active] = self.consultation().await?;
-                let is_switched =
-                    |view: &CallView| (view.phase(&held)? == Talking && view.phase(&active)? == Held).then_some(());
-                self.command(name, first, client.alternate(&held, &active), first.shows("has switched", is_switched))
-                    .await
+                let switch = Service::AlternateCall { held: held.clone(), active: active.clone() };
+                let is_switched = |calls: &[Call]| {
+                    let has = |id: &str, phase| calls.iter().any(|call| call.id == id && call.is(phase));
+                    (has(&held.call, Talking) && has(&active.call, Held)).then_some(())
+                };
+                self.command(name, first, switch, first.shows("has switched", is_switched)).await
             }
             Scene::Reconnect => {
                 let [held, active] = self.consultation().await?;
-                self.command(name, first, client.reconnect(&active, &held), is_back()).await
+                self.command(name, first, Service::ReconnectCall { active, held }, is_back()).await
             }
             Scene::Transfer => {
                 let [held, active] = self.consultation().await?;
@@ -118,12 +122,12 @@ impl Trial<'_> {
                     has_left().await?;
                     self.talks_to(third, &[second]).await
                 };
-                self.command(name, first, client.transfer(&held, &active), is_connected).await
+                self.command(name, first, Service::TransferCall { held, active }, is_connected).await
             }
             Scene::Conference => {
                 let [held, active] = self.consultation().await?;
-                self.command(name, first, client.conference(&held, &active), self.talks_to(first, &[second, third]))
-                    .await
+                let conference = Service::ConferenceCall { held, active };
+                self.command(name, first, conference, self.talks_to(first, &[second, third])).await
             }
             Scene::Set(setting) => self.try_setting(name, setting).await,
         }
@@ -133,7 +137,7 @@ impl Trial<'_> {
         &self,
         name: &str,
         phone: &Phone,
-        service: impl Future<Output = Result<Reply, Unanswered>>,
+        service: Service,
         effect: impl Future<Output = Result<T, Trouble>>,
     ) -> Result<T, Break> {
         let attempt = async {
@@ -144,18 +148,18 @@ impl Trial<'_> {
     }
 
     async fn rings(&self, phone: &Phone) -> Result<String, Trouble> {
-        let find = |view: &CallView| {
-            let call = view.calls().iter().find(|call| call.phase() == Alerting && self.is_own(phone, call))?;
+        let find = |calls: &[Call]| {
+            let call = calls.iter().find(|call| call.is(Incoming) && self.is_own(phone, call))?;
             Some(call.id.clone())
         };
         phone.shows("rings", find).await
     }
 
     async fn talks_to(&self, phone: &Phone, others: &[&Phone]) -> Result<(), Trouble> {
-        let find = |view: &CallView| {
-            let [call] = view.calls() else { return None };
-            let has_all = others.iter().all(|other| call.parties.iter().any(|party| other.has_number(&party.device)));
-            (has_all && call.phase() == Talking).then_some(())
+        let find = |calls: &[Call]| {
+            let [call] = calls else { return None };
+            let has_all = others.iter().all(|other| call.parties.iter().any(|party| other.has_number(party)));
+            (has_all && call.is(Talking)).then_some(())
         };
         let names = Vec::from_iter(others.iter().map(|other| other.name()));
         phone.shows(&format!("talks to {}", names.join(" and ")), find).await
@@ -166,7 +170,9 @@ impl Trial<'_> {
         if self.has_failed(MAKE) {
             return Err(Break::Scene);
         }
-        let ringing = self.command(MAKE, from, from.client.make_call(to.line()), self.rings(to)).await?;
+        let auto_originate = Some("doNotPrompt".to_owned());
+        let dial = Service::MakeCall { calling: from.line(), called: to.line(), auto_originate, correlator: None };
+        let ringing = self.command(MAKE, from, dial, self.rings(to)).await?;
         self.note(SEE, StepResult::Works, None);
         Ok(ringing)
     }
@@ -175,7 +181,8 @@ impl Trial<'_> {
     async fn answer(&self, phone: &Phone, call: &str) -> Result<(), Break> {
         let answering = async {
             self.needs(ANSWER, phone.offers("answerCall"))?;
-            self.command(ANSWER, phone, phone.client.answer(call), phone.has("has answered", [Talking])).await
+            let answer = Service::AnswerCall { call: phone.connection(call) };
+            self.command(ANSWER, phone, answer, phone.has("has answered", [Talking])).await
         };
         match answering.await {
             Err(Break::Scene) => self.say(format!("pick up {} by hand", phone.name())),
@@ -195,7 +202,7 @@ impl Trial<'_> {
         self.answer(second, &self.call(first, second).await?).await?;
         let [call] = self.step(SEE, first.has("has got an answer", [Talking])).await?;
         let seen = |(phone, other): (&Phone, &Phone)| {
-            let party = phone.calls().into_iter().flat_map(|call| call.parties).map(|party| party.device).next();
+            let party = phone.calls().into_iter().flat_map(|call| call.parties).next();
             format!("{} sees {} as {}", phone.name(), other.name(), party.as_deref().unwrap_or("unknown"))
         };
         let numbers = [(first, second), (second, first)].map(seen).into();
@@ -204,30 +211,37 @@ impl Trial<'_> {
     }
 
     async fn held(&self) -> Result<String, Break> {
-        let first = &self.phones[0];
-        self.needs(HOLD, first.offers("holdCall"))?;
-        let [call] =
-            self.command(HOLD, first, first.client.hold(&self.talk().await?), first.has("holds", [Held])).await?;
-        Ok(call)
+        self.needs(HOLD, self.phones[0].offers("holdCall"))?;
+        self.hold(&self.talk().await?).await
     }
 
-    /// The first phone holds the second, and talks to the third. Returns these two calls.
-    async fn consultation(&self) -> Result<[String; 2], Break> {
+    async fn hold(&self, call: &str) -> Result<String, Break> {
+        let first = &self.phones[0];
+        let hold = Service::HoldCall { call: first.connection(call) };
+        let [held] = self.command(HOLD, first, hold, first.has("holds", [Held])).await?;
+        Ok(held)
+    }
+
+    /// The first phone holds the second, and talks to the third. Returns its connections in these two calls.
+    async fn consultation(&self) -> Result<[ConnectionId; 2], Break> {
         let [first, _, third] = &self.phones;
         let call = self.talk().await?;
         let consulting = async {
             self.needs(CONSULT, first.offers("consultationCall"))?;
-            self.command(CONSULT, first, first.client.consult(&call, third.line()), self.rings(third)).await
+            let existing = first.connection(&call);
+            let consult = Service::ConsultationCall { existing, consulted: third.line(), correlator: None };
+            self.command(CONSULT, first, consult, self.rings(third)).await
         };
         let ringing = match consulting.await {
             // A client can also hold the call, and make another one.
-            Err(Break::Scene) if matches!(&first.calls()[..], [only] if only.phase() == Talking) => {
-                self.command(HOLD, first, first.client.hold(&call), first.has("holds", [Held])).await?;
+            Err(Break::Scene) if matches!(&first.calls()[..], [only] if only.is(Talking)) => {
+                self.hold(&call).await?;
                 self.call(first, third).await?
             }
             other => other?,
         };
         self.answer(third, &ringing).await?;
-        self.step(SEE, first.has("has a held and an active call", [Held, Talking])).await
+        let calls = self.step(SEE, first.has("has a held and an active call", [Held, Talking])).await?;
+        Ok(calls.map(|call| first.connection(&call)))
     }
 }

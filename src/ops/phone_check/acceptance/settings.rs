@@ -11,7 +11,7 @@ use lyncpin_http::Trouble;
 use lyncpin_node::store::RecordBody;
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_node::store::site::Edit;
-use lyncpin_protocol::csta::Outcome;
+use lyncpin_protocol::csta::{FORWARDING_TYPES, Outcome, Service};
 use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep};
 use tracing::{error, info};
@@ -62,24 +62,49 @@ impl Phone {
     }
 
     async fn is_on(&self, setting: Setting) -> Result<bool, Trouble> {
-        let answer = match setting {
-            Setting::Forwarding => self.does(self.client.forwarding()).await?,
-            Setting::DoNotDisturb => self.does(self.client.do_not_disturb()).await?,
-        };
-        Ok(match answer {
+        match setting {
+            Setting::Forwarding => Ok(!self.immediate_forwardings().await?.is_empty()),
+            Setting::DoNotDisturb => match self.query(|device| Service::GetDoNotDisturb { device }).await? {
+                Outcome::Failed(failure) => Err(self.refusal(&failure)),
+                answer => Ok(answer == Outcome::GetDoNotDisturb { on: true }),
+            },
+        }
+    }
+
+    /// The types of immediate forwarding that are on: for all callers, for external ones, or for internal ones.
+    async fn immediate_forwardings(&self) -> Result<Vec<String>, Trouble> {
+        match self.query(|device| Service::GetForwarding { device }).await? {
             Outcome::GetForwarding { list } => {
-                list.iter().any(|item| item.on && item.forwarding_type.starts_with("forwardImm"))
+                let types = list.into_iter().filter(|item| item.on).map(|item| item.forwarding_type);
+                Ok(types.filter(|kind| kind.starts_with("forwardImm")).collect())
             }
-            other => other == Outcome::GetDoNotDisturb { on: true },
-        })
+            Outcome::Failed(failure) => Err(self.refusal(&failure)),
+            _ => Ok(Vec::new()),
+        }
+    }
+
+    /// `None` ends each immediate forwarding that is on. Returns the first refusal.
+    async fn forward(&self, to: Option<&str>) -> Result<(), Trouble> {
+        let mut types = if to.is_some() { Vec::new() } else { self.immediate_forwardings().await.unwrap_or_default() };
+        if types.is_empty() {
+            types.push(FORWARDING_TYPES[0].to_owned());
+        }
+        let mut result = Ok(());
+        for forwarding_type in types {
+            let (device, activate, to) = (self.line(), to.is_some(), to.map(str::to_owned));
+            result = result.and(self.does(Service::SetForwarding { device, forwarding_type, activate, to }).await);
+        }
+        result
     }
 
     /// `to`: the number for a forwarding. `None` switches either setting off.
     async fn set(&self, setting: Setting, to: Option<&str>) -> Result<(), Trouble> {
         match setting {
-            Setting::Forwarding => self.does(self.client.forward(to)).await?,
-            Setting::DoNotDisturb => self.does(self.client.set_do_not_disturb(to.is_some())).await?,
-        };
+            Setting::Forwarding => self.forward(to).await?,
+            Setting::DoNotDisturb => {
+                self.does(Service::SetDoNotDisturb { device: self.line(), on: to.is_some() }).await?
+            }
+        }
         let until = Instant::now() + EVENT_TIMEOUT;
         while self.is_on(setting).await? != to.is_some() {
             if Instant::now() > until {
@@ -116,7 +141,7 @@ impl Trial<'_> {
         };
         let noted = self.test.node.records.edit(KEY, note).await;
         noted.map_err(|error| Break::Test(Trouble::new(error.to_string(), "run it again later")))?;
-        let tried = self.step(name, first.set(setting, Some(second.line()))).await;
+        let tried = self.step(name, first.set(setting, Some(&second.entry.line))).await;
         if let Err(trouble) = first.switch_off(setting).await {
             self.note(name, super::StepResult::Fails, Some(trouble));
             let cause = format!("\"{name}\" may still be on at {}", first.name());
@@ -162,8 +187,8 @@ impl Acceptance {
 
     async fn restore(&self, entry: &Appearance, setting: Setting) -> bool {
         let phone = self.phone(entry.clone());
-        let is_restored = phone.sign_in().await.is_ok() && phone.switch_off(setting).await.is_ok();
-        phone.sign_out().await;
+        let is_restored = phone.borrow().await.is_ok() && phone.switch_off(setting).await.is_ok();
+        phone.give_back().await;
         is_restored
     }
 }

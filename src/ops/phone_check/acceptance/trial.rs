@@ -3,12 +3,11 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use lyncpin_core::session::shown::Phase;
 use lyncpin_http::Trouble;
-use lyncpin_node::client::{Call, Phase};
-use lyncpin_protocol::csta::Outcome;
 use tokio::time::{Instant, sleep};
 
-use super::phone::{EVENT_TIMEOUT, Phone};
+use super::phone::{Call, EVENT_TIMEOUT, Phone, RENEW_EVERY};
 use super::scenes::SCENES;
 use super::{Acceptance, StepResult, StepView};
 use crate::phone_check::function::{SEE, not_offered};
@@ -39,14 +38,29 @@ impl<'a> Trial<'a> {
 
     /// `Err`: why it has ended early.
     pub async fn run(&self) -> Result<(), Trouble> {
+        tokio::select! {
+            ended = self.play_all() => ended,
+            never = self.renew_loans() => never,
+        }
+    }
+
+    async fn renew_loans(&self) -> ! {
+        loop {
+            sleep(RENEW_EVERY).await;
+            for phone in &self.phones {
+                // Err: the next renewal may succeed. If the loan ends, so does the test.
+                let _ = phone.renew().await;
+            }
+        }
+    }
+
+    async fn play_all(&self) -> Result<(), Trouble> {
         for phone in &self.phones {
-            phone.sign_in().await.inspect_err(|trouble| self.note(SEE, StepResult::Fails, Some(trouble.clone())))?;
-            self.check_free(phone).await?;
+            phone.borrow().await.inspect_err(|trouble| self.note(SEE, StepResult::Fails, Some(trouble.clone())))?;
+            check_free(phone).await?;
         }
         for scene in SCENES {
             for phone in &self.phones {
-                // Err: the next command fails too.
-                let _ = phone.client.refresh().await;
                 phone.check_settings().await?;
             }
             let played = self.play(scene).await;
@@ -58,24 +72,6 @@ impl<'a> Trial<'a> {
             sleep(PAUSE).await;
         }
         Ok(())
-    }
-
-    async fn check_free(&self, phone: &Phone) -> Result<(), Trouble> {
-        let snapshot = phone.does(phone.client.snapshot_device()).await;
-        if !phone.client.with_view(|view| view.is_in_service) {
-            return Err(Trouble::new(
-                format!("{} is out of service", phone.name()),
-                "connect the phone, and check its link",
-            ));
-        }
-        match snapshot {
-            Ok(Outcome::SnapshotDevice { calls, .. }) if calls.is_empty() => Ok(()),
-            Ok(_) => Err(Trouble::new(format!("{} is in a call", phone.name()), AGAIN)),
-            Err(Trouble { cause, .. }) => Err(Trouble::new(
-                format!("it is not known whether {} is in a call ({cause})", phone.name()),
-                "allow the link's user the service SnapshotDevice",
-            )),
-        }
     }
 
     /// Tries a service, and notes its result. `attempt` sends one command, and waits for its effect.
@@ -124,7 +120,7 @@ impl<'a> Trial<'a> {
 
     /// A call belongs to the test if one of its commands has begun it, or if it is only with the test's other phones.
     pub fn is_own(&self, phone: &Phone, call: &Call) -> bool {
-        let named = call.parties.iter().map(|party| party.device.as_str()).chain(call.calling.as_device());
+        let named = call.parties.iter().chain(&call.calling).map(String::as_str);
         let others = Vec::from_iter(named.filter(|number| !number.is_empty() && !phone.has_number(number)));
         let is_ours = |number: &&str| self.phones.iter().any(|phone| phone.has_number(number));
         let is_known = self.phones.iter().any(|phone| phone.own_calls.lock().contains(&call.id));
@@ -139,6 +135,7 @@ impl<'a> Trial<'a> {
         if self.test.is_stopped.load(Ordering::Relaxed) {
             return Err(Trouble::new("it was stopped", AGAIN));
         }
+        self.phones.iter().try_for_each(Phone::check_in_service)?;
         match self.phones.iter().find(|phone| !phone.calls().iter().all(|call| self.is_own(phone, call))) {
             Some(phone) => {
                 Err(Trouble::new(format!("{} shows a call with a party outside the test", phone.name()), AGAIN))
@@ -154,7 +151,7 @@ impl<'a> Trial<'a> {
         loop {
             let all = self.phones.iter().flat_map(|phone| phone.calls().into_iter().map(move |call| (phone, call)));
             let mut own = Vec::from_iter(all.filter(|(phone, call)| self.is_own(phone, call)));
-            own.sort_by_key(|(_, call)| matches!(call.phase(), Phase::Held | Phase::Alerting));
+            own.sort_by_key(|(_, call)| call.is(Phase::Held) || call.is(Phase::Incoming));
             // After a refusal, the other end may be able to hang up.
             let Some((phone, Call { id, .. })) = own.iter().cycle().nth(refusals) else { break };
             if Instant::now() > until {
@@ -163,14 +160,26 @@ impl<'a> Trial<'a> {
                     "hang up at that phone",
                 ));
             }
-            if phone.does(phone.client.hang_up(id)).await.is_err() {
+            if phone.does(phone.hang_up(id)).await.is_err() {
                 refusals += 1;
                 self.say(format!("hang up at {}, if its call continues", phone.name()));
             }
-            phone.client.until(HANG_UP_EVERY, |view| view.call(id).is_none().then_some(())).await;
+            phone.until(HANG_UP_EVERY, |calls| calls.iter().all(|call| call.id != *id).then_some(())).await;
             sleep(PAUSE).await;
         }
         self.phones.iter().for_each(|phone| phone.own_calls.lock().clear());
         Ok(())
+    }
+}
+
+async fn check_free(phone: &Phone) -> Result<(), Trouble> {
+    phone.check_in_service()?;
+    match phone.is_in_call().await {
+        Ok(false) => Ok(()),
+        Ok(true) => Err(Trouble::new(format!("{} is in a call", phone.name()), AGAIN)),
+        Err(Trouble { cause, .. }) => Err(Trouble::new(
+            format!("it is not known whether {} is in a call ({cause})", phone.name()),
+            "allow the link's user the service SnapshotDevice",
+        )),
     }
 }

@@ -163,8 +163,8 @@ impl Phones {
     fn prepare_query(&mut self, query: &mut Synchronise) -> Priority {
         let device = match Part::read_by(&query.service) {
             Some((Part::Calls, device)) => device,
-            Some(_) => return Priority::Settings,
-            None => return Priority::Calls,
+            None if matches!(query.service, Service::SnapshotCall { .. }) => return Priority::Calls,
+            _ => return Priority::Settings,
         };
         let Some(subscriber) = self.subscriber(&query.session, device) else { return Priority::Calls };
 

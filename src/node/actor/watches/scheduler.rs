@@ -1,5 +1,5 @@
-//! Begins and ends the watches of phones. Every node ends its own. The oldest node begins them, or another one if that
-//! does not. A watch claims its phone in the store, so no phone gets two.
+//! Begins, assigns and ends the watches. Every node assigns and ends its own. The oldest node begins them, or another one
+//! if that does not.
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
@@ -8,25 +8,22 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use lyncpin_config::{Config, WatchedPhones};
 use lyncpin_core::alert::{Alert, AlertKind};
-use lyncpin_core::dialog::profile::is_phone_page;
 use lyncpin_core::people::user_index::{Appearance, UserIndex};
 use lyncpin_core::people::user_profile::{Choice, own_phones};
 use lyncpin_core::session::Session;
-use lyncpin_core::session::input::Retire;
-use lyncpin_http::feature::Alerts;
-use lyncpin_node::actor::messages::SessionNotice;
-use lyncpin_node::actor::node::{Node, phone_links};
-use lyncpin_node::actor::record::{self, Expected, is_committed};
-use lyncpin_node::actor::{router, user_profile};
-use lyncpin_node::runtime;
-use lyncpin_node::store::changes::Changed;
-use lyncpin_node::store::{Record, job, part_of};
-use lyncpin_protocol::id::{SessionId, Timestamp};
+use lyncpin_core::session::control::Assignment;
+use lyncpin_protocol::id::Timestamp;
 use serde::Deserialize;
-use serde::de::IgnoredAny;
 use tokio::time::{MissedTickBehavior, interval};
 
-use super::machine::{Phones, Step, Watches};
+use super::control::holder_of;
+use super::machine::{Phones, Step};
+use crate::actor::messages::SessionNotice;
+use crate::actor::node::Node;
+use crate::actor::{record, user_profile};
+use crate::runtime;
+use crate::store::changes::Changed;
+use crate::store::{Record, job, part_of};
 
 const ROUND: Duration = Duration::from_millis(100);
 /// Watches that begin in one round.
@@ -36,9 +33,9 @@ const SECOND_CHOICE_MS: u64 = 2_000;
 /// Shortest time between two readings of all users.
 const USERS_EVERY_MS: u64 = 1_000;
 
-/// The phones that the settings let a node watch.
+/// The phones whose calls the settings let a node follow.
 #[derive(Clone)]
-pub(super) struct Scope {
+pub struct Scope {
     /// Empty: no phone is watched.
     systems: Vec<Option<String>>,
     /// Only phones whose calls have a reader are watched.
@@ -56,28 +53,35 @@ impl Scope {
     }
 }
 
-/// The members of a session's record that are read.
+/// The members of a watch's record that show what it serves.
 #[derive(Deserialize)]
-struct WatchedSession {
+struct Served {
     appearance: Appearance,
-    monitors: Vec<IgnoredAny>,
-    dialog: Client,
+    control: Option<Loan>,
 }
 
-/// The part of a session's dialog that shows whether its client is the phone page.
 #[derive(Deserialize)]
-struct Client {
-    user_agent: String,
+struct Loan {
+    lent_until: Option<Timestamp>,
 }
 
-/// Passes the stored sessions and the wanted phones to [`Watches`], and executes the steps that it returns.
-pub(super) struct WatchScheduler {
+fn assignment_in(record: &Record) -> Option<Assignment> {
+    let Served { appearance, control } = part_of::<Session, Served>(record).ok()?;
+    Some(match control.filter(|_| record.claims.holder(&appearance.station_claim()).is_some()) {
+        Some(Loan { lent_until: Some(until) }) => Assignment::Lent(appearance, until),
+        Some(Loan { lent_until: None }) => Assignment::SignedIn(appearance),
+        None => Assignment::Watched(appearance),
+    })
+}
+
+/// Receives the alert about phones that are not followed, or its end.
+pub type SetAlert = Box<dyn Fn(Option<Alert>) + Send + Sync>;
+
+/// Passes the stored watches and the followed phones to [`Node::watches`], and executes the steps that it returns.
+pub struct WatchScheduler {
     node: Arc<Node>,
-    alerts: Arc<Alerts>,
+    set_alert: SetAlert,
     scope: Scope,
-    watches: Watches,
-    /// The sessions that were read, and whether each is one of the phone page. Only those are read again.
-    is_page: HashMap<SessionId, bool>,
     /// The list from which the wanted phones were taken. `None`: a choice has changed since.
     users: Option<Arc<UserIndex>>,
     users_read_at: Timestamp,
@@ -89,15 +93,13 @@ pub(super) struct WatchScheduler {
 
 impl WatchScheduler {
     /// Runs until the store is closed.
-    pub async fn run(node: Arc<Node>, alerts: Arc<Alerts>, scope: Scope) {
+    pub async fn run(node: Arc<Node>, set_alert: SetAlert, scope: Scope) {
         // Both sessions and the phones that people choose.
         let mut changes = node.records.follow("");
         let scheduler = Self {
             node,
-            alerts,
+            set_alert,
             scope,
-            watches: Watches::default(),
-            is_page: HashMap::new(),
             users: None,
             users_read_at: Timestamp(0),
             readers: None,
@@ -136,7 +138,7 @@ impl WatchScheduler {
         working.await
     }
 
-    /// Whether no phone needs a watch. Then the sessions of clients are not read.
+    /// Whether the settings let no phone be followed. Then the users are not read.
     fn is_idle(&self) -> bool {
         self.scope.systems.is_empty()
     }
@@ -147,9 +149,9 @@ impl WatchScheduler {
     }
 
     fn read_sessions(&mut self) {
-        let prefix = if self.is_idle() { record::WATCHES } else { record::PREFIX };
-        let stored = self.node.records.store().scan(prefix).into_iter().map(|record| record.key.to_string());
-        let keys: BTreeSet<String> = stored.chain(self.is_page.keys().map(record::key)).collect();
+        let stored = self.node.records.store().scan(record::WATCHES).into_iter().map(|record| record.key.to_string());
+        let known = self.node.watches.lock().ids();
+        let keys: BTreeSet<String> = stored.chain(known.iter().map(record::key)).collect();
         for key in &keys {
             self.read(key);
         }
@@ -157,34 +159,18 @@ impl WatchScheduler {
     }
 
     fn read(&mut self, key: &str) {
-        if self.is_idle() && !key.starts_with(record::WATCHES) {
-            return;
-        }
-        if let Some(user) = key.strip_prefix(user_profile::PREFIX)
+        if !self.is_idle()
+            && let Some(user) = key.strip_prefix(user_profile::PREFIX)
             && user_profile::choice(&self.node.records, user).as_ref() != self.choices.get(key)
         {
             self.users = None;
         }
-
-        let Some(id) = key.strip_prefix(record::PREFIX).map(SessionId::new) else { return };
-        let phone = match self.node.records.store().read(key) {
-            Some(_) if self.is_page.get(&id) == Some(&false) => return,
-            Some(record) => self.read_session(&id, &record),
-            None => {
-                self.is_page.remove(&id);
-                None
-            }
-        };
-        self.watches.set_monitor(&id, phone, self.node.clock.now());
-    }
-
-    /// Notes the kind of a session. Returns its phone if it is a watch, or a phone page that has a monitor.
-    fn read_session(&mut self, id: &SessionId, record: &Record) -> Option<Appearance> {
-        let session = part_of::<Session, WatchedSession>(record).ok()?;
-        let is_page = is_phone_page(&session.dialog.user_agent);
-        self.is_page.insert(id.clone(), is_page);
-        let keeps_monitor = id.is_watch() || (is_page && !session.monitors.is_empty());
-        if keeps_monitor { Some(session.appearance) } else { None }
+        if key.starts_with(record::WATCHES)
+            && let Some(watch) = record::id_of(key)
+        {
+            let serves = self.node.records.store().read(key).as_ref().and_then(assignment_in);
+            self.node.watches.lock().set_present(&watch, serves, self.node.clock.now());
+        }
     }
 
     fn are_users_outdated(&self) -> bool {
@@ -222,9 +208,9 @@ impl WatchScheduler {
             let remedy = "raise [sip] sessions_max to twice the number of phones";
             Alert::new(AlertKind::PhonesUnwatched, message, remedy)
         });
-        self.alerts.set(AlertKind::PhonesUnwatched, alert);
+        (self.set_alert)(alert);
         self.users_read_at = self.node.clock.now();
-        self.watches.want(wanted, self.users_read_at);
+        self.node.watches.lock().follow(wanted, self.users_read_at);
         self.users = Some(users);
     }
 
@@ -235,13 +221,14 @@ impl WatchScheduler {
         let room = node.sessions_max.saturating_sub(node.routes.sessions_count()).min(AT_ONCE);
         let room = if node.may_act() && !node.takes_no_more_users() { room } else { 0 };
 
+        let steps = node.watches.lock().steps(room, since, node.clock.now(), |phone| holder_of(&node, phone));
         let mut beginning = Vec::new();
-        for step in self.watches.steps(room, since, node.clock.now()) {
+        for step in steps {
             match step {
-                Step::Begin(phone) => beginning.push(begin(&node, phone)),
-                Step::End(id) => {
+                Step::Begin(assignment) => beginning.push(super::begin(&node, assignment)),
+                Step::Assign(id, assignment) => {
                     if let Some(watch) = node.routes.session(&id) {
-                        watch.notify(SessionNotice::End(Retire::Superseded));
+                        watch.notify(SessionNotice::Assign(Box::new(assignment)));
                     }
                 }
             }
@@ -251,22 +238,4 @@ impl WatchScheduler {
             self.read(&key);
         }
     }
-}
-
-/// Returns the key of the new record. `None`: the next round tries again, unless another node was faster.
-async fn begin(node: &Arc<Node>, phone: Appearance) -> Option<String> {
-    let link = phone_links::link_of(node, &phone)?.name.clone();
-    let watch = Session::watch(runtime::random()?, phone, link, node.clock.now());
-    let key = record::key(&watch.id);
-    let version = match node.records.commit(&key, 0, record::claims(&watch), &watch).await {
-        Ok(version) => version,
-        Err(error) if error.is_definite() => return None,
-        Err(_) => is_committed(node.clone(), watch.id.clone(), Expected::written(&watch)).await?,
-    };
-    // A drain may have begun meanwhile.
-    if node.is_draining() && node.records.remove(&key, version).await.is_ok() {
-        return None;
-    }
-    router::start(node, &watch.id);
-    Some(key)
 }

@@ -1,17 +1,12 @@
-//! Watches: sessions that follow the calls of phones without a client.
-//!
-//! `machine` decides which watches to start and end, and `scheduler` carries that out. The same task runs the call feed.
-
-mod machine;
-mod scheduler;
+//! Runs the scheduler of watches and the call feed, which record the calls of phones without a client.
 
 use std::sync::Arc;
 
+use lyncpin_core::alert::AlertKind;
 use lyncpin_http::feature::{Alerts, Context, Feature};
 use lyncpin_node::actor::node::Node;
+use lyncpin_node::actor::watches::scheduler::{Scope, WatchScheduler};
 use lyncpin_node::supervision::spec::ChildSpec;
-
-use self::scheduler::{Scope, WatchScheduler};
 
 /// The feature that runs this node's scheduler of watches.
 pub struct WatchedCalls {
@@ -33,8 +28,10 @@ impl WatchedCalls {
 
     async fn run(self: Arc<Self>) {
         let feed = &self.node.call_feed;
+        let alerts = self.alerts.clone();
+        let set_alert = Box::new(move |alert| alerts.set(AlertKind::PhonesUnwatched, alert));
         tokio::select! {
-            () = WatchScheduler::run(self.node.clone(), self.alerts.clone(), self.scope.clone()) => {}
+            () = WatchScheduler::run(self.node.clone(), set_alert, self.scope.clone()) => {}
             never = feed.enforce_budget() => match never {},
             () = feed.follow() => {}
             never = feed.check_calls(&self.node.links) => match never {},
