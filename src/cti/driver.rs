@@ -3,6 +3,7 @@
 use std::future::Future;
 use std::io;
 use std::pin::Pin;
+use std::sync::Arc;
 
 use lyncpin_core::alert::Alert;
 use lyncpin_core::call_records::whole_call::CallNews;
@@ -118,6 +119,22 @@ pub trait Driver: Send {
 
     /// Starts a service. If it returns an error, no part of the service may have been written.
     fn send(&mut self, invoke_id: InvokeId, service: &Service, now: Timestamp) -> Result<Vec<Output>, EncodeError>;
+
+    /// Starts a service like [`Driver::send`], for which no user waits. After a restart, a link sends some for each phone.
+    /// So the driver may answer from what it has read a moment ago.
+    fn send_routine(
+        &mut self,
+        invoke_id: InvokeId,
+        service: &Service,
+        now: Timestamp,
+    ) -> Result<Vec<Output>, EncodeError> {
+        self.send(invoke_id, service, now)
+    }
+
+    /// Returns the devices that have got a call without a monitor since this was last called, if the driver sees that.
+    fn take_unmonitored_in_call(&mut self) -> Vec<Arc<str>> {
+        Vec::new()
+    }
 
     /// Gives up a service: a late answer is ignored, and its remaining requests are not written.
     fn abandon(&mut self, invoke_id: InvokeId, now: Timestamp);

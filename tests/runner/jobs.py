@@ -144,6 +144,7 @@ def systems() -> list[Job]:
     jobs.append(suite("systems", "spare_calls", "spare_calls.py"))
     jobs.append(suite("systems", "spare_settings", "spare_settings.py"))
     jobs.append(suite("systems", "spare_desk", "spare_desk.py"))
+    jobs.append(suite("systems", "spare_restart", "spare_restart.py"))
     # `chaos goals asterisk` runs this measurement.
     jobs.append(suite("systems", "spare_goal", "spare_goal.py", is_usual=False))
     return [replace(job, load=SYSTEM_LOAD) for job in jobs]

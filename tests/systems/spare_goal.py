@@ -10,6 +10,7 @@ import tempfile
 import threading
 import time
 import urllib.request
+from collections import Counter
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
@@ -236,6 +237,21 @@ class Measurement(SpareOffice):
         self.until_whole()
         return {"in_service_s": took_s}
 
+    def node_restart(self) -> dict[str, object]:
+        """The node without sessions restarts. Its actions count at the server that gets more of them."""
+
+        def sent_to(server: Asterisk) -> int:
+            actions = Counter(server.ask("actions")["kinds"])
+            return actions.total() - actions["Ping"] - actions["QueueStatus"]
+
+        other = self.gather()
+        self.until_quiet()
+        before = [sent_to(server) for server in self.system.servers]
+        self.services.stop(other)
+        self.until_quiet()
+        most = max(sent_to(server) - earlier for server, earlier in zip(self.system.servers, before))
+        return {"actions_per_phone": most / len(self.phones)}
+
     def can_dial_at_once(self, phone: str, number: str) -> bool:
         """The client repeats a request that is refused for lack of a link, which a user would have to do."""
         client = self.lync[phone]
@@ -300,7 +316,7 @@ class Measurement(SpareOffice):
         self.calls_during_moves("half of the phones return, one by one", self.phones[:half], system.primary)
         self.calls_while_a_node_is_killed("half of the phones have returned")
         self.calls_during_moves("the other phones return, one by one", self.phones[half:], system.primary)
-        office |= self.restart() | self.graceful_stop() | self.forwardings()
+        office |= self.restart() | self.node_restart() | self.graceful_stop() | self.forwardings()
         print("office", json.dumps(office), flush=True)
 
 

@@ -1,6 +1,7 @@
 """A primary Asterisk and its spare, which have the same configuration and share nothing, and the phones that move between them."""
 
 import subprocess
+import time
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
@@ -18,6 +19,8 @@ from rig import NODES, Asterisk, NotYet, Processes, until
 FRONT_DESK = A
 # What is left of a registration that a phone lets expire.
 EXPIRES_AFTER_S = 2
+# A session reads its settings 5 s after its monitor has started.
+QUIET_FOR_S, QUIET_WITHIN_S = 7.0, 120.0
 
 
 class Habit(Enum):
@@ -190,6 +193,19 @@ class SpareOffice(Office):
         for node in self.nodes:
             until(f"node {node} has a link to each server that runs", partial(has_links, node))
         until("nothing stands against the loss of a node", lambda: self.services.may_lose_node(self.front_end.node))
+
+    def until_quiet(self) -> None:
+        """Each node runs, and has read all that it needs about the phones."""
+        self.until_whole()
+        actions, changed_at = -1, 0.0
+
+        def is_quiet() -> bool:
+            nonlocal actions, changed_at
+            if (latest := self.system.actions("extensions").total()) != actions:
+                actions, changed_at = latest, time.monotonic()
+            return time.monotonic() > changed_at + QUIET_FOR_S
+
+        until("the nodes send no further action about a phone", is_quiet, QUIET_WITHIN_S, every_s=0.5)
 
     def sessions_at(self, node: int) -> int:
         return int(self.admin("GET", "node", node=node)["service"]["sessions"])

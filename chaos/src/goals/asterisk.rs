@@ -14,6 +14,7 @@ use crate::live::shell;
 const USERS_MAX: usize = 3_000;
 const LATEST_CALL_S: f64 = 0.5;
 const IN_SERVICE_S: f64 = 2.0;
+const ACTIONS_PER_PHONE: f64 = 5.0;
 
 /// The figures of one state of the servers, or of one fault.
 #[derive(Deserialize)]
@@ -45,6 +46,8 @@ struct Office {
     have_dialled: u32,
     /// From a restart of the primary until the last client is in service. `None`: one has stayed out of service.
     in_service_s: Option<f64>,
+    /// After a node's restart, at the server that gets more. Without heartbeats and the front desk's readings.
+    actions_per_phone: f64,
 }
 
 pub fn measure(builds: &[Build], users: usize, table: &mut Table) -> Result<()> {
@@ -92,6 +95,7 @@ fn add_office(offices: &[Office], users: usize, table: &mut Table) {
     add("the primary restarts: last client in service, s", IN_SERVICE_S, |office| {
         office.in_service_s.unwrap_or(f64::NAN)
     });
+    add("a node restarts: AMI actions for each phone", ACTIONS_PER_PHONE, |office| office.actions_per_phone);
 }
 
 /// The job has a network of its own. Its output is kept in the build's folder.

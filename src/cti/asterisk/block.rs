@@ -139,6 +139,11 @@ impl Action {
         self
     }
 
+    /// The first value of this key; empty if there is none.
+    pub(crate) fn get(&self, key: &str) -> &str {
+        self.0.lines().find_map(|line| line.strip_prefix(key)?.strip_prefix(": ")).unwrap_or_default()
+    }
+
     /// Completes the action. Its response and the events that belong to it carry `id`.
     pub(crate) fn written(self, id: &str) -> Vec<u8> {
         let mut text = self.with("ActionID", id).0;

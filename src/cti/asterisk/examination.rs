@@ -222,6 +222,7 @@ modules! {
     Notify: "res_pjsip_notify", "It needs the file pjsip_notify.conf, which may be empty. Without it, no phone has remote control";
     DeviceStateEvents: "res_manager_devicestate", "Without it, clients miss changes of registration, forwarding and do-not-disturb";
     DeviceState: "func_devstate", "Without it, the lamps of forwarding and do-not-disturb are not set";
+    Database: "func_db", "Without it, a restart causes several more queries for each phone";
     CallerId: "func_callerid", "Without it, withheld numbers may be shown";
     Channel: "func_channel", "Without it, transferred callers continue in the dial plan after their call, held callers hear silence, and clients cannot make conferences";
     CallRecords: "func_cdr", "Without it, a hold on a phone without remote control adds call records";

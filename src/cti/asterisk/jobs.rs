@@ -7,6 +7,7 @@ use super::actions::{ANSWERS, read};
 use super::availability::SHUTTING_DOWN;
 use super::block::Block;
 use super::channel::{ChannelId, Stage};
+use super::examination::Module;
 use super::job::{Fallback, Finish, Goal, Job, PHONE_TIMEOUT_MS, REPEATS_MAX, STEP_TIMEOUT_MS, Step, invoke_id_of};
 use super::monitors::Endpoint;
 use super::parking_lots::ParkingLots;
@@ -95,6 +96,9 @@ impl AsteriskDriver {
         let plan = match (&job.failure, &job.occasion) {
             (Some(failure), _) => planner.undo(failure),
             (None, MonitorReason::Copy(extension)) => planner.copy(&job.service, extension),
+            (None, MonitorReason::Routine) => {
+                planner.routine(&job.service, self.monitors.recent_endpoint(device_of(&job.service), now))
+            }
             (None, _) => planner.plan(&job.service),
         };
         let plan = plan.and_then(|plan| {
@@ -115,7 +119,13 @@ impl AsteriskDriver {
                 }
                 (job.steps, job.finish) = (steps.into(), Some(finish));
             }
-            Err(Stop::Query(queries)) => job.insert(vec![Step::Send(queries)]),
+            Err(Stop::Query(mut queries)) => {
+                if matches!(job.occasion, MonitorReason::Routine) {
+                    let missing = queries.extract_if(.., |query| self.missing_keys.contains(query, now));
+                    job.answers.extend(missing.map(|query| (query, String::new())));
+                }
+                job.insert(vec![Step::Send(queries)]);
+            }
             Err(Stop::Await(goal)) => job.insert(vec![Step::Until(goal)]),
             Err(Stop::Refuse(refusal)) => self.fail(invoke_id, refusal, now, outputs),
         }
@@ -132,6 +142,14 @@ impl AsteriskDriver {
     ) {
         let Some(job) = self.jobs.get_mut(&invoke_id) else { return };
         let Some(action) = job.open.remove(&number) else { return };
+        if action.get("Action") == "DBPut" {
+            self.missing_keys.outdate();
+        } else if matches!((&job.occasion, value), (MonitorReason::Routine, Ok("")))
+            // Without its module, `DB_KEYS` would answer as for an empty family.
+            && !self.login.missing_modules.contains(&Module::Database)
+        {
+            outputs.extend(self.missing_keys.count_miss(&action, now));
+        }
         match value {
             Ok(value) if job.finish.is_none() => drop(job.answers.insert(action, value.to_owned())),
             Ok(_) => {}
@@ -140,7 +158,7 @@ impl AsteriskDriver {
             }
             // A client whose first monitor is refused does not ask again, and the phone may have a call here.
             Err(SHUTTING_DOWN) if matches!(job.service, Service::MonitorStart { .. }) => {
-                job.finish = Some(Finish::Monitor(Endpoint { is_unread: true, ..Endpoint::default() }));
+                job.finish = Some(Finish::Monitor(Endpoint::default()));
                 return self.finish(invoke_id, now, outputs);
             }
             Err(message) => drop(job.refusal.get_or_insert_with(|| Refusal::of_message(message))),

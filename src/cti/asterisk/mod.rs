@@ -26,6 +26,7 @@ mod job;
 mod jobs;
 mod login;
 mod lost_events;
+mod missing_keys;
 mod monitors;
 mod originated;
 mod parking_lots;
@@ -45,7 +46,8 @@ mod view;
 mod watch;
 mod whole_calls;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use lyncpin_config::{Cti, Secret, TalkEvents};
 use lyncpin_core::alert::Alert;
@@ -58,7 +60,7 @@ use tokio::sync::mpsc;
 use self::actions::read_on;
 use self::availability::is_refused_for_stop;
 use self::block::{Action, Block, BlockReader};
-use self::channel::{Kind, Stage};
+use self::channel::{Channel, Kind, Stage};
 use self::channels::{Change, Channels};
 pub use self::dial_plan::CONTEXT_REMEDY;
 use self::dial_plan::{DIAL_CONTEXT, DialContext};
@@ -68,8 +70,10 @@ use self::interruptions::Interruptions;
 use self::job::{Answers, Job};
 use self::login::Login;
 use self::lost_events::MissingChannels;
+use self::missing_keys::MissingKeys;
 use self::monitors::Monitors;
 use self::originated::{Purpose, original};
+use self::party::is_feature_code;
 use self::phones::Phones;
 use self::plan::Planner;
 pub use self::refusal::Forbidden;
@@ -107,6 +111,9 @@ pub struct AsteriskDriver {
     stand_ins: StandIns,
     interruptions: Interruptions,
     monitors: Monitors,
+    /// See [`Driver::take_unmonitored_in_call`]. It has at most one entry for each endpoint.
+    unmonitored_in_call: BTreeSet<Arc<str>>,
+    missing_keys: MissingKeys,
     silent_phones: SilentPhones,
     /// See [`Driver::expect_other_servers`].
     has_other_servers: bool,
@@ -143,6 +150,8 @@ impl AsteriskDriver {
             stand_ins: StandIns::default(),
             interruptions: Interruptions::default(),
             monitors: Monitors::default(),
+            unmonitored_in_call: BTreeSet::new(),
+            missing_keys: MissingKeys::default(),
             silent_phones: SilentPhones::default(),
             has_other_servers: false,
             first_checks_until: Timestamp(0),
@@ -193,6 +202,41 @@ impl AsteriskDriver {
         Ok(self.finish_outputs(outputs))
     }
 
+    /// Answers a service, or begins its job.
+    fn serve(
+        &mut self,
+        invoke_id: InvokeId,
+        service: &Service,
+        occasion: MonitorReason,
+        now: Timestamp,
+    ) -> Vec<Output> {
+        let outcome = match service {
+            Service::RequestSystemStatus { .. } => Outcome::RequestSystemStatus { system_status: "normal".to_owned() },
+            Service::GetCstaFeatures { line: None } => {
+                Outcome::GetCstaFeatures { features: plan::offered(&self.link.astdb) }
+            }
+            Service::MonitorStop { xref } => {
+                if self.monitors.stop(xref) {
+                    Outcome::MonitorStop
+                } else {
+                    Outcome::Failed(Failure::invalid_monitor_cross_ref_id())
+                }
+            }
+            Service::SnapshotDevice { device } => {
+                let output = self.begin_snapshot(invoke_id, device, now);
+                return self.finish_outputs(vec![output]);
+            }
+            Service::SnapshotCall { call } => self.snapshot_call(call, now),
+            // The driver cannot answer any other service from its own state.
+            service => {
+                let mut outputs = Vec::new();
+                self.begin(invoke_id, Job::new(service.clone()).on(occasion), now, &mut outputs);
+                return self.finish_outputs(outputs);
+            }
+        };
+        self.finish_outputs(vec![Output::Received(Received::Answer { invoke_id, outcome })])
+    }
+
     /// Removes the parties' marks, unless the driver's user has asked for them.
     fn finish_outputs(&self, mut outputs: Vec<Output>) -> Vec<Output> {
         if !self.marks_parties {
@@ -237,6 +281,9 @@ impl AsteriskDriver {
             "EndpointList" => self.survey.listed(block),
             "EndpointListComplete" if id == SURVEY => self.surveyed(now, outputs),
             "DeviceStateChange" => {
+                if block.get("Device").starts_with("Custom:") {
+                    self.missing_keys.outdate();
+                }
                 self.correct_answers(block.get("Device"), block.get("State"));
                 self.monitors.device_changed(block.get("Device"), block.get("State"), outputs);
                 self.forget_if_unavailable(block, outputs);
@@ -276,7 +323,10 @@ impl AsteriskDriver {
             outputs.extend(whole_calls.follow_caller(block, &self.link, &self.channels, now));
         }
         match event {
-            "Newchannel" => self.on_new_channel(block, outputs),
+            "Newchannel" => {
+                self.note_if_unmonitored(block.get("Uniqueid"));
+                self.on_new_channel(block, outputs);
+            }
             "Hangup" => outputs.extend(self.note_hangup(block.get("Uniqueid"), now)),
             "DialEnd" if block.get("DialStatus") == "ANSWER" => {
                 outputs.extend(self.on_own_call_answered(block));
@@ -298,7 +348,10 @@ impl AsteriskDriver {
             self.read_settings(device, event != "Newchannel", now, outputs);
         }
         if let Some((ended, cause)) = &change.ended {
-            self.monitors.query_targets(ended, outputs);
+            if ended.dialled.as_ref().is_some_and(|dialled| !dialled.is_empty() && is_feature_code(dialled)) {
+                self.missing_keys.outdate();
+                self.monitors.query_targets(ended, outputs);
+            }
             if *cause == USER_BUSY {
                 self.refused_as_busy(&ended.id, now);
             }
@@ -340,6 +393,14 @@ impl AsteriskDriver {
             whole_calls.changed(change, &self.channels, now, outputs);
         }
         self.continue_jobs(&change.channels, now, outputs);
+    }
+
+    fn note_if_unmonitored(&mut self, channel: &str) {
+        if let Some(device) = self.channels.get(channel).and_then(Channel::device)
+            && self.monitors.reported(device).is_none()
+        {
+            self.unmonitored_in_call.insert(device.clone());
+        }
     }
 
     /// A phone's own call shows its name.
@@ -391,6 +452,7 @@ impl AsteriskDriver {
         let listed = self.channels.end_list();
         for id in &listed.channels {
             self.check_later(id, now);
+            self.note_if_unmonitored(id);
         }
         for id in &listed.possible_holders {
             outputs.push(query(read_on(id, "CHANNEL(rtp,hold)"), watch::HOLDER, id));
@@ -410,6 +472,12 @@ impl AsteriskDriver {
 
     /// A query of the survey is answered or refused.
     fn surveyed(&mut self, now: Timestamp, outputs: &mut Vec<Output>) {
+        while let Some(phone) = self.survey.next_phone()
+            && let Some(endpoint) = self.monitors.recent_endpoint(phone, now)
+        {
+            self.phones.set_caller_id(phone, &endpoint.caller_id);
+            self.survey.skip_phone();
+        }
         if let Some(listed) = self.survey.answered(now) {
             // An old Asterisk lists no phones of its own SIP driver.
             let mut phones = self.phones.extensions(|phone| listed.is_empty() || listed.contains(phone));
@@ -458,6 +526,7 @@ impl AsteriskDriver {
             (Some((silent_phones::REGISTRATION, device)), _) => {
                 self.registration_read(device, value.ok(), now, outputs)
             }
+            (Some((missing_keys::KEYS, family)), _) => self.missing_keys.listed(family, value.ok(), now),
             (Some((monitors::USER, device)), Ok(user)) => {
                 self.monitors.logged_in(device, user, &self.channels, now, outputs);
             }
@@ -528,6 +597,7 @@ impl Driver for AsteriskDriver {
         self.missing_channels = MissingChannels::default();
         self.interruptions = Interruptions::default();
         self.monitors.clear();
+        self.missing_keys = MissingKeys::default();
         self.silent_phones = SilentPhones::default();
         self.survey.reset();
         self.dial_context.reset();
@@ -571,6 +641,19 @@ impl Driver for AsteriskDriver {
         Ok(self.finish_outputs(outputs))
     }
 
+    fn send_routine(
+        &mut self,
+        invoke_id: InvokeId,
+        service: &Service,
+        now: Timestamp,
+    ) -> Result<Vec<Output>, EncodeError> {
+        Ok(self.serve(invoke_id, service, MonitorReason::Routine, now))
+    }
+
+    fn take_unmonitored_in_call(&mut self) -> Vec<Arc<str>> {
+        Vec::from_iter(std::mem::take(&mut self.unmonitored_in_call))
+    }
+
     fn set_standby(&mut self, xref: &str, is_standby: bool) {
         self.monitors.set_standby(xref, is_standby);
     }
@@ -598,31 +681,7 @@ impl Driver for AsteriskDriver {
     }
 
     fn send(&mut self, invoke_id: InvokeId, service: &Service, now: Timestamp) -> Result<Vec<Output>, EncodeError> {
-        let outcome = match service {
-            Service::RequestSystemStatus { .. } => Outcome::RequestSystemStatus { system_status: "normal".to_owned() },
-            Service::GetCstaFeatures { line: None } => {
-                Outcome::GetCstaFeatures { features: plan::offered(&self.link.astdb) }
-            }
-            Service::MonitorStop { xref } => {
-                if self.monitors.stop(xref) {
-                    Outcome::MonitorStop
-                } else {
-                    Outcome::Failed(Failure::invalid_monitor_cross_ref_id())
-                }
-            }
-            Service::SnapshotDevice { device } => {
-                let output = self.begin_snapshot(invoke_id, device, now);
-                return Ok(self.finish_outputs(vec![output]));
-            }
-            Service::SnapshotCall { call } => self.snapshot_call(call, now),
-            // The driver cannot answer any other service from its own state.
-            service => {
-                let mut outputs = Vec::new();
-                self.begin(invoke_id, Job::new(service.clone()), now, &mut outputs);
-                return Ok(self.finish_outputs(outputs));
-            }
-        };
-        Ok(self.finish_outputs(vec![Output::Received(Received::Answer { invoke_id, outcome })]))
+        Ok(self.serve(invoke_id, service, MonitorReason::Service, now))
     }
 
     fn abandon(&mut self, invoke_id: InvokeId, now: Timestamp) {

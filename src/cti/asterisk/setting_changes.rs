@@ -27,6 +27,8 @@ const KNOWN_MAX: usize = 400_000;
 pub enum MonitorReason {
     #[default]
     Service,
+    /// See [`Driver::send_routine`](crate::Driver::send_routine).
+    Routine,
     /// The user with this extension has made the change at another server.
     Copy(String),
     /// A feature code has begun, but has not changed anything yet.
@@ -71,8 +73,8 @@ impl SettingChanges {
             let known = self.known.entry(change.name()).or_insert_with(|| value.to_owned());
             let is_change = match occasion {
                 // It must not hide the effect of a code whose call has not ended yet.
-                MonitorReason::Service if is_reading => continue,
-                MonitorReason::Service => true,
+                MonitorReason::Service | MonitorReason::Routine if is_reading => continue,
+                MonitorReason::Service | MonitorReason::Routine => true,
                 MonitorReason::Copy(_) | MonitorReason::Baseline => false,
                 MonitorReason::Code => known.as_str() != value,
             };

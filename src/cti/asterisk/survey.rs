@@ -73,6 +73,16 @@ impl Survey {
         }
     }
 
+    /// The phone of the next query.
+    pub fn next_phone(&self) -> Option<&str> {
+        self.waiting.last().map(AsRef::as_ref)
+    }
+
+    /// The next phone needs no query. [`Self::answered`] must follow.
+    pub fn skip_phone(&mut self) {
+        self.waiting.pop();
+    }
+
     /// A query is answered or refused. Returns the phones of this round if it has ended.
     pub fn answered(&mut self, now: Timestamp) -> Option<BTreeSet<Arc<str>>> {
         let is_over = self.waiting.is_empty() && self.is_pending;

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use lyncpin_config::AstDb;
 use lyncpin_protocol::csta::{DeviceRef, EventBody, FORWARDING_TYPES, ForwardItem};
 use lyncpin_protocol::id::Timestamp;
 
@@ -10,7 +11,6 @@ use crate::Output;
 use crate::asterisk::actions::read_database;
 use crate::asterisk::channel::Channel;
 use crate::asterisk::channels::Channels;
-use crate::asterisk::party::is_feature_code;
 use crate::asterisk::plan::logged_in_user;
 use crate::asterisk::watch::query;
 
@@ -18,23 +18,25 @@ use crate::asterisk::watch::query;
 pub const FORWARDING: &str = "forwarding";
 /// Prefix of the ActionIDs that read the user who is logged in at a device.
 pub const USER: &str = "user";
+/// For this long after a monitor's start, routine work uses its [`Endpoint`] instead of reading the same again.
+const RECENT_MS: u64 = 120_000;
 
 /// The facts that a monitor needs about its PJSIP endpoint.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Endpoint {
+    /// `None`: Asterisk was shutting down, and has answered no query about it.
+    pub read_at: Option<Timestamp>,
+    pub caller_id: String,
     /// The extension of its user, under which the dial plan keeps forwarding and do-not-disturb.
     pub extension: Option<String>,
     /// In FreePBX's device-and-user mode, the user who must be logged in there.
     pub expected_user: Option<String>,
-    /// The database families of the first three [`FORWARDING_TYPES`], each empty if there is none.
-    pub forwarding_families: [String; 3],
+    pub families: AstDb,
     /// Each with its voicemail context.
     pub mailboxes: Vec<String>,
     pub is_unavailable: bool,
     /// The expected user is not logged in there, so its calls are not reported.
     pub is_lent: bool,
-    /// Asterisk was shutting down, and has answered no query about it.
-    pub is_unread: bool,
 }
 
 impl Endpoint {
@@ -55,7 +57,7 @@ impl Monitors {
             }
         } else if let Some(extension) = name.strip_prefix("Custom:CF") {
             for (device, Monitor { endpoint, .. }) in self.of_user(extension) {
-                let [family, ..] = &endpoint.forwarding_families;
+                let family = &endpoint.families.always;
                 if !family.is_empty() {
                     outputs.push(query(read_database(family, extension), FORWARDING, device));
                 }
@@ -68,6 +70,12 @@ impl Monitors {
         }
     }
 
+    /// The endpoint of a device whose monitor has just read it.
+    pub fn recent_endpoint(&self, device: &str, now: Timestamp) -> Option<&Endpoint> {
+        let endpoint = &self.all.get(device)?.endpoint;
+        (now < endpoint.read_at?.after_ms(RECENT_MS)).then_some(endpoint)
+    }
+
     pub fn is_server_stopping(&self) -> bool {
         self.is_server_stopping
     }
@@ -77,7 +85,7 @@ impl Monitors {
         self.is_server_stopping = is_stopping;
         let mut ended = Vec::new();
         for (device, monitor) in &mut self.all {
-            if monitor.endpoint.is_unread && !is_stopping {
+            if monitor.endpoint.read_at.is_none() && !is_stopping {
                 monitor.report(&EventBody::MonitorStopped, outputs);
                 ended.extend(monitor.xrefs.iter().cloned());
             } else {
@@ -101,15 +109,13 @@ impl Monitors {
         true
     }
 
-    /// This channel has ended. A feature code can change a forwarding without changing a lamp.
+    /// The call of a feature code has ended. It can change a forwarding without changing a lamp.
     pub fn query_targets(&self, channel: &Channel, outputs: &mut Vec<Output>) {
-        let (Some(device), Some(dialled)) = (channel.device(), &channel.dialled) else { return };
-        if dialled.is_empty() || !is_feature_code(dialled) {
-            return;
-        }
+        let Some(device) = channel.device() else { return };
         let Some(Monitor { endpoint, .. }) = self.all.get(device) else { return };
         let Some(extension) = &endpoint.extension else { return };
-        for (forwarding_type, family) in FORWARDING_TYPES.iter().zip(&endpoint.forwarding_families) {
+        let AstDb { always, busy, no_answer, .. } = &endpoint.families;
+        for (forwarding_type, family) in FORWARDING_TYPES.iter().zip([always, busy, no_answer]) {
             if !family.is_empty() {
                 outputs.push(query(read_database(family, extension), forwarding_type, device));
             }

@@ -32,6 +32,11 @@ fn family_and_lamp<'a>(astdb: &'a AstDb, kind: &str) -> Planned<(&'a str, &'stat
     Ok((family, lamp))
 }
 
+fn family_of_do_not_disturb(astdb: &AstDb) -> Planned<&str> {
+    let family = astdb.do_not_disturb.as_str();
+    if family.is_empty() { Err(Failure::service_not_supported().into()) } else { Ok(family) }
+}
+
 /// The features of this link: without those that Asterisk lacks, and those without a database family at this site.
 pub fn offered(astdb: &AstDb) -> Features {
     let astdb = if astdb.is_auto() { &AstDb::freepbx() } else { astdb };
@@ -90,19 +95,34 @@ impl Planner<'_> {
             return Err(Failure::invalid_device_id().into());
         }
         let state = read(&format!("DEVICE_STATE(PJSIP/{device})"));
-        let settings = ["context", "callerid", "mailboxes", "aors"].map(|name| setting(device, name));
-        let state = self.request_all([state].into_iter().chain(settings).collect())?[0];
-        self.endpoint_context(device)?;
-        let families = self.families(device)?;
+        let [state, caller_id, _] = self.query([state, setting(device, "callerid"), setting(device, "mailboxes")])?;
+        self.loaded(Module::Endpoint)?;
+        // An endpoint without a caller ID has `<unknown>`.
+        if caller_id.is_empty() {
+            return Err(Failure::invalid_device_id().into());
+        }
+        let user = self.user_for_monitor(device)?;
         Ok(Endpoint {
-            extension: self.extension(device)?,
-            expected_user: self.expected_user(device)?,
-            forwarding_families: [families.always, families.busy, families.no_answer],
-            mailboxes: self.mailboxes(device)?,
+            read_at: Some(self.now),
+            caller_id: caller_id.to_owned(),
+            families: self.families(device)?,
+            mailboxes: self.mailboxes(device, user.extension.as_deref())?,
             is_unavailable: Endpoint::is_unavailable(state),
-            is_lent: self.is_lent(device)?,
-            is_unread: false,
+            ..user
         })
+    }
+
+    /// Plans a service for which no user waits. `recent`: what the phone's monitor has just read.
+    pub fn routine(&self, service: &Service, recent: Option<&Endpoint>) -> Plan {
+        let Some(Endpoint { families, extension: Some(extension), mailboxes, .. }) = recent else {
+            return self.plan(service);
+        };
+        match service {
+            Service::GetForwarding { .. } => self.read_forwarding(families, || Ok(extension.clone())),
+            Service::GetDoNotDisturb { .. } => self.read_do_not_disturb(families, || Ok(extension.clone())),
+            Service::GetMessageWaitingIndicator { .. } => self.count_messages(mailboxes),
+            _ => self.plan(service),
+        }
     }
 
     pub fn has_forwarding(&self, device: &str) -> Planned<bool> {
@@ -113,19 +133,27 @@ impl Planner<'_> {
         Ok(self.extension(device)?.ok_or_else(Failure::request_incompatible_with_device)?)
     }
 
-    fn mailboxes(&self, device: &str) -> Planned<Vec<String>> {
-        let [device_mailboxes, aors] = self.query(["mailboxes", "aors"].map(|name| setting(device, name)))?;
-        let of_aor = |aor: &str| read(&format!("PJSIP_AOR({},mailboxes)", aor.trim()));
-        let lists = if device_mailboxes.is_empty() {
-            self.request_all(aors.split(',').map(of_aor).collect())?
-        } else {
-            vec![device_mailboxes]
-        };
+    /// Lists of mailboxes: that of the AOR with the phone's name, at which nearly every phone registers. Without such an
+    /// AOR, one list for each of the endpoint's AORs.
+    fn mailboxes_of_aors(&self, device: &str) -> Planned<Vec<&str>> {
+        if self.loaded(Module::Sorcery).is_ok() {
+            // Half of the separator remains if the AOR exists. `PJSIP_AOR` would log a warning if it does not.
+            let [list] = self.query([read(&format!("AST_SORCERY(res_pjsip,aor,{device},mailboxes,concat,--)"))])?;
+            if let Some(list) = list.strip_suffix('-') {
+                return Ok(vec![list]);
+            }
+        }
+        let [aors] = self.query([setting(device, "aors")])?;
+        self.request_all(aors.split(',').map(|aor| read(&format!("PJSIP_AOR({},mailboxes)", aor.trim()))).collect())
+    }
+
+    fn mailboxes(&self, device: &str, extension: Option<&str>) -> Planned<Vec<String>> {
+        let [own] = self.query([setting(device, "mailboxes")])?;
+        let lists = if own.is_empty() { self.mailboxes_of_aors(device)? } else { vec![own] };
         let mut names: Vec<&str> = lists.iter().flat_map(|list| list.split(',')).map(str::trim).collect();
         names.retain(|name| !name.is_empty());
-        let extension = self.extension(device)?;
         if names.is_empty() {
-            names.extend(extension.as_deref());
+            names.extend(extension);
         }
         Ok(names
             .iter()
@@ -134,8 +162,12 @@ impl Planner<'_> {
     }
 
     pub(super) fn messages(&self, device: &str) -> Plan {
+        self.count_messages(&self.mailboxes(device, self.extension(device)?.as_deref())?)
+    }
+
+    fn count_messages(&self, mailboxes: &[String]) -> Plan {
         let count = |mailbox: &String| Action::new("MailboxCount").with("Mailbox", mailbox);
-        let counts = self.request_all(self.mailboxes(device)?.iter().map(count).collect())?;
+        let counts = self.request_all(mailboxes.iter().map(count).collect())?;
         let on = Some(counts.iter().any(|count| !matches!(*count, "" | "0")));
         Ok((Vec::new(), Finish::Is(Outcome::GetMessageWaitingIndicator { on })))
     }
@@ -225,12 +257,15 @@ impl Planner<'_> {
     }
 
     pub(super) fn forwarding(&self, device: &str) -> Plan {
-        let families = self.families(device)?;
-        let kinds: Vec<_> = kinds(&families).collect();
+        self.read_forwarding(&self.families(device)?, || self.user(device))
+    }
+
+    fn read_forwarding(&self, families: &AstDb, user: impl FnOnce() -> Planned<String>) -> Plan {
+        let kinds: Vec<_> = kinds(families).collect();
         if kinds.is_empty() {
             return Err(Failure::service_not_supported().into());
         }
-        let extension = self.user(device)?;
+        let extension = user()?;
         let numbers =
             self.request_all(kinds.iter().map(|(_, family, _)| read_database(family, &extension)).collect())?;
         let item = |((kind, ..), number): (&(&str, _, _), &str)| ForwardItem {
@@ -243,27 +278,27 @@ impl Planner<'_> {
     }
 
     pub(super) fn set_do_not_disturb(&self, device: &str, on: bool) -> Plan {
-        self.family_of_do_not_disturb(device)?;
+        family_of_do_not_disturb(&self.families(device)?)?;
         self.store_do_not_disturb(device, self.user(device)?, on)
     }
 
     fn store_do_not_disturb(&self, device: &str, extension: String, on: bool) -> Plan {
-        let family = self.family_of_do_not_disturb(device)?;
+        let families = self.families(device)?;
+        let family = family_of_do_not_disturb(&families)?;
         // The lamp is part of the phone's hint. With NOT_INUSE, an unplugged phone would count as free.
         let lamps = self.lamps("DND", device, &extension, if on { "BUSY" } else { "UNAVAILABLE" })?;
-        let steps = vec![store(&family, &extension, if on { "YES" } else { "" }), lamps];
+        let steps = vec![store(family, &extension, if on { "YES" } else { "" }), lamps];
         Ok((steps, Finish::ForUser(extension, Outcome::SetDoNotDisturb)))
     }
 
     pub(super) fn do_not_disturb(&self, device: &str) -> Plan {
-        let (family, extension) = (self.family_of_do_not_disturb(device)?, self.user(device)?);
-        let [value] = self.query([read_database(&family, &extension)])?;
-        let on = !matches!(value, "" | "0");
-        Ok((Vec::new(), Finish::ForUser(extension, Outcome::GetDoNotDisturb { on })))
+        self.read_do_not_disturb(&self.families(device)?, || self.user(device))
     }
 
-    fn family_of_do_not_disturb(&self, device: &str) -> Planned<String> {
-        let family = self.families(device)?.do_not_disturb;
-        if family.is_empty() { Err(Failure::service_not_supported().into()) } else { Ok(family) }
+    fn read_do_not_disturb(&self, families: &AstDb, user: impl FnOnce() -> Planned<String>) -> Plan {
+        let (family, extension) = (family_of_do_not_disturb(families)?, user()?);
+        let [value] = self.query([read_database(family, &extension)])?;
+        let on = !matches!(value, "" | "0");
+        Ok((Vec::new(), Finish::ForUser(extension, Outcome::GetDoNotDisturb { on })))
     }
 }

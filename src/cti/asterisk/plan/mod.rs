@@ -1,8 +1,8 @@
 //! The actions that carry out a service, and the events that prove it.
 //!
 //! A plan is a pure function of the channels and of Asterisk's answers. If it needs an answer that it does not have,
-//! it stops with the query, and is made again when the answer has come. Nothing is remembered between services,
-//! so a changed context or another phone counts at once.
+//! it stops with the query, and is made again when the answer has come. A user's service remembers nothing from
+//! earlier ones, so a changed context or another phone counts at once.
 
 mod answering;
 mod contacts;
@@ -207,6 +207,7 @@ pub fn device_of(service: &Service) -> &str {
         | Service::GetForwarding { device }
         | Service::SetDoNotDisturb { device, .. }
         | Service::GetDoNotDisturb { device }
+        | Service::GetMessageWaitingIndicator { device }
         | Service::MakeCall { calling: device, .. } => device,
         Service::AnswerCall { call }
         | Service::RetrieveCall { call }

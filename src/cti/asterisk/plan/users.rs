@@ -6,6 +6,7 @@ use lyncpin_config::AstDb;
 use super::{Planned, Planner, setting};
 use crate::asterisk::actions::{read, read_database};
 use crate::asterisk::block::Action;
+use crate::asterisk::monitors::Endpoint;
 use crate::asterisk::party::{caller_id, is_extension};
 
 /// The query for the user who is logged in at a device of FreePBX. The answer is `none` after a log-out.
@@ -13,12 +14,11 @@ pub fn logged_in_user(device: &str) -> Action {
     read_database("DEVICE", &format!("{device}/user"))
 }
 
-impl<'a> Planner<'a> {
-    /// The user who is logged in at the device, and whether FreePBX has a user with the device's name.
-    fn freepbx_entries(&self, device: &str) -> Planned<(&'a str, bool)> {
-        let of_user = |key: &str| read_database("AMPUSER", &format!("{device}/{key}"));
-        let [user, devices, name] = self.query([logged_in_user(device), of_user("device"), of_user("cidname")])?;
-        Ok((user, !devices.is_empty() || !name.is_empty()))
+impl Planner<'_> {
+    /// Whether FreePBX has a user with this name.
+    fn is_freepbx_user(&self, name: &str) -> Planned<bool> {
+        let of_user = |key: &str| read_database("AMPUSER", &format!("{name}/{key}"));
+        Ok(self.query([of_user("device"), of_user("cidname")])? != ["", ""])
     }
 
     /// Whether FreePBX manages this phone.
@@ -26,8 +26,7 @@ impl<'a> Planner<'a> {
         if !self.link.astdb.is_auto() {
             return Ok(self.link.astdb == AstDb::freepbx());
         }
-        let (user, is_named_after_user) = self.freepbx_entries(device)?;
-        Ok(!user.is_empty() || is_named_after_user)
+        Ok(self.query([logged_in_user(device)])? != [""] || self.is_freepbx_user(device)?)
     }
 
     /// Whether FreePBX lets this phone only call for help. It bars other calls by the name of the channel.
@@ -42,7 +41,7 @@ impl<'a> Planner<'a> {
         }
         // For a name that is no endpoint, `PJSIP_ENDPOINT` would log a warning.
         let [state] = self.query([read(&format!("DEVICE_STATE(PJSIP/{number})"))])?;
-        Ok(!matches!(state, "" | "INVALID") || self.freepbx_entries(number)?.1 || self.phones.has_number(number))
+        Ok(!matches!(state, "" | "INVALID") || self.is_freepbx_user(number)? || self.phones.has_number(number))
     }
 
     /// Where the dial plan stores the forwarding and do-not-disturb of this phone.
@@ -66,23 +65,26 @@ impl<'a> Planner<'a> {
         if is_extension(default_user) {
             return Ok(Some(default_user.to_owned()));
         }
-        let (_, is_named_after_user) = self.freepbx_entries(device)?;
-        Ok(is_named_after_user.then(|| device.to_owned()))
+        Ok(self.is_freepbx_user(device)?.then(|| device.to_owned()))
     }
 
-    /// The user whom a monitor must find logged in. `None`: any user.
-    pub(super) fn expected_user(&self, device: &str) -> Planned<Option<String>> {
+    /// The facts about a phone's user that its monitor needs.
+    pub(super) fn user_for_monitor(&self, device: &str) -> Planned<Endpoint> {
         if !self.is_freepbx(device)? {
-            return Ok(None);
+            return Ok(Endpoint { extension: self.extension(device)?, ..Endpoint::default() });
         }
         let [user, kind] = self.query([logged_in_user(device), read_database("DEVICE", &format!("{device}/type"))])?;
-        if kind == "fixed" {
-            Ok(None)
-        } else if user.is_empty() {
-            self.extension(device)
-        } else {
-            self.owner(device)
-        }
+        let expected_user = match kind {
+            // FreePBX stores the same default user for such a device, and rejects each log-in there.
+            "fixed" if is_extension(user) => {
+                return Ok(Endpoint { extension: Some(user.to_owned()), ..Endpoint::default() });
+            }
+            "fixed" => None,
+            _ if user.is_empty() => self.extension(device)?,
+            _ => self.owner(device)?,
+        };
+        let (extension, is_lent) = (self.extension(device)?, self.is_lent(device)?);
+        Ok(Endpoint { extension, expected_user, is_lent, ..Endpoint::default() })
     }
 
     /// Whether the phone's owner has logged out there, or another user has logged in.

@@ -4,6 +4,7 @@ mod availability;
 mod early_response;
 mod late_ringing;
 mod replay;
+mod restart;
 mod site;
 mod undoing;
 

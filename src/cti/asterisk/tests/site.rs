@@ -9,6 +9,8 @@ pub struct Site {
     pub now: Timestamp,
     /// Values of `Getvar` by the beginning of the variable. Every other one is empty.
     pub values: BTreeMap<String, String>,
+    /// Asterisk's database, by family and key with a slash between them.
+    pub database: BTreeMap<String, String>,
     /// Every action so far.
     pub actions: Vec<Block>,
     /// The action with which a graceful stop begins.
@@ -17,11 +19,12 @@ pub struct Site {
 
 impl Site {
     pub fn new(now: Timestamp) -> Self {
-        let mut site =
-            Self { driver: driver(), now, values: BTreeMap::new(), actions: Vec::new(), refused_for_stop: None };
+        let (values, database) = (BTreeMap::new(), BTreeMap::new());
+        let mut site = Self { driver: driver(), now, values, database, actions: Vec::new(), refused_for_stop: None };
         site.driver.link.read_names = false;
         for device in 5101..=5104 {
             site.set(&format!("PJSIP_ENDPOINT({device},context)"), "from-internal");
+            site.set(&format!("PJSIP_ENDPOINT({device},callerid)"), "<unknown>");
         }
         site.log_in();
         site
@@ -96,6 +99,17 @@ impl Site {
             "Status" if id == login::STATUS => return None,
             "Getvar" if id.starts_with(watch::HOLDER) => return None,
             "Status" => format!("EventList: start\n\nEvent: Status\nActionID: {id}\nApplication: Dial\n"),
+            "DBGet" => match self.database.get(&format!("{}/{}", action.get("Family"), action.get("Key"))) {
+                Some(value) => format!("EventList: start\n\nEvent: DBGetResponse\nActionID: {id}\nVal: {value}\n"),
+                None => return Some(format!("Response: Error\nActionID: {id}\nMessage: Database entry not found\n\n")),
+            },
+            "Getvar" if let Some(family) = variable.strip_circumfix("DB_KEYS(", ")") => {
+                let keys = self
+                    .database
+                    .keys()
+                    .filter_map(|key| key.strip_prefix(family)?.strip_prefix('/')?.split('/').next());
+                format!("Value: {:.1023}\n", Vec::from_iter(keys).join(","))
+            }
             "Getvar" => format!("Value: {}\n", stored.map_or("", |(_, value)| value)),
             _ => String::new(),
         };

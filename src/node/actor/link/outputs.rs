@@ -45,6 +45,9 @@ impl LinkActor {
         for change in self.driver.take_setting_changes() {
             (self.on_setting_change)(change);
         }
+        for device in self.driver.take_unmonitored_in_call() {
+            self.phones.note_hidden_call(&device, self.clock.now());
+        }
         for news in self.driver.take_call_news() {
             (self.on_calls)(news, &self.phones);
         }

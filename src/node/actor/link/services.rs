@@ -31,6 +31,7 @@ pub(super) struct Pending {
     receipt: Option<Receipt>,
     paced: Option<Sent>,
     subject: Subject,
+    is_routine: bool,
 }
 
 /// The services whose failures the link reports.
@@ -72,8 +73,9 @@ impl LinkActor {
 
         let kind = ServiceKind::of(&service);
         let paced = priority.map(|priority| self.pace.sent(invoke_id, priority, service.name(), self.clock.now()));
-        self.pending
-            .insert(invoke_id, Pending { service: Some(service), session, request_id, receipt, paced, subject });
+        let is_routine = priority.is_some_and(Priority::is_routine);
+        let pending = Pending { service: Some(service), session, request_id, receipt, paced, subject, is_routine };
+        self.pending.insert(invoke_id, pending);
         self.decide(Input::Request { invoke_id, kind, timeout_ms }, ctx);
     }
 
@@ -112,8 +114,10 @@ impl LinkActor {
             _ => return vec![Input::NotTaken { invoke_id }],
         };
 
+        let is_routine = self.pending.get(&invoke_id).is_some_and(|pending| pending.is_routine);
         let sent = match self.copies.get(&invoke_id) {
             Some(copy) => self.driver.send_copy(invoke_id, &service, &copy.extension, now),
+            None if is_routine => self.driver.send_routine(invoke_id, &service, now),
             None => self.driver.send(invoke_id, &service, now),
         };
         match sent {

@@ -66,6 +66,8 @@ pub struct Phone {
     pub has_open_request: bool,
     /// A command waits for its monitor.
     pub is_hurried: bool,
+    /// The driver has seen a call of the phone, which stays hidden until the phone is followed.
+    pub has_hidden_call: bool,
     /// The other node gets no monitor until this one has stopped.
     pub is_released: bool,
     /// After a failure, only a session's own request starts a monitor before this time.
@@ -160,6 +162,8 @@ impl Phone {
         let mut priority = self.subscribers.iter().filter_map(Subscriber::priority).min();
         if self.is_hurried && is_asked {
             priority = Some(Priority::Command);
+        } else if self.has_hidden_call {
+            priority = priority.and(Some(Priority::Calls));
         }
         if self.xref.is_none() {
             return Some((priority?, Step::Start));
@@ -213,6 +217,7 @@ impl Phone {
 
         let is_followed = self.is_followed();
         self.is_hurried = false;
+        self.has_hidden_call &= !is_followed;
         for subscriber in &mut self.subscribers {
             let session = &subscriber.session;
             match &mut subscriber.stage {

@@ -293,6 +293,14 @@ impl Phones {
         true
     }
 
+    /// The driver has seen a call of a device without a monitor. If the phone waits for one, it goes before the idle ones.
+    pub fn note_hidden_call(&mut self, device: &str, now: Timestamp) {
+        if let Some(phone) = self.all.get_mut(device) {
+            phone.has_hidden_call = true;
+            self.update(device, now);
+        }
+    }
+
     /// An event of this monitor could not be read.
     pub fn miss_event(&mut self, xref: &str) {
         let Some(phone) = self.by_xref.get(xref).and_then(|device| self.all.get_mut(device)) else { return };

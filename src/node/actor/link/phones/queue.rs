@@ -35,6 +35,11 @@ impl Priority {
     pub fn is_background(self) -> bool {
         self >= Self::Stop
     }
+
+    /// Whether the request has another cause than a user's command or sign-in.
+    pub fn is_routine(self) -> bool {
+        !matches!(self, Self::Command | Self::SignIn)
+    }
 }
 
 /// A place in the queue.

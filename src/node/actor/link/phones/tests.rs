@@ -589,3 +589,14 @@ fn the_end_of_the_standby_stops_only_its_own_monitors() {
     site.table.end_standby(site.now);
     assert_eq!(site.finish(), ["MonitorStop 1"]);
 }
+
+#[test]
+fn a_phone_with_a_hidden_call_is_followed_before_the_idle_ones() {
+    let mut site = Site::with_sessions(&[0, 1]);
+    site.expect(2, Purpose::Trial);
+    site.finish();
+    site.interrupt();
+    site.table.note_hidden_call("2", site.now);
+    site.table.note_hidden_call("unknown", site.now);
+    assert_eq!(site.finish()[..3], ["MonitorStart 2", "SnapshotDevice 2", "MonitorStart 0"]);
+}
