@@ -74,6 +74,10 @@ impl Planner<'_> {
         if !is_plain(device) {
             return Err(Failure::invalid_device_id().into());
         }
+        self.features_with(device, &self.families(device)?, self.extension(device)?.is_some())
+    }
+
+    fn features_with(&self, device: &str, families: &AstDb, has_user: bool) -> Plan {
         let can_pick_up = self.allowed(SideEffect::Answer).and(self.loaded(Module::Pickup)).is_ok();
         let can_mute = self.loaded(Module::Mute).is_ok();
         let obeys =
@@ -83,10 +87,10 @@ impl Planner<'_> {
             ("holdCall consultationCall alternateCall", can_mute || obeys()?),
             ("transferCall singleStepTransfer", self.allows_transfer(device)?),
             ("conferenceCall", self.loaded(Module::BridgeAdd).is_ok()),
-            ("setForwarding setDoNotDisturb", self.extension(device)?.is_some()),
+            ("setForwarding setDoNotDisturb", has_user),
         ];
         let missing: Vec<&str> = needs.into_iter().filter(|(_, is_met)| !is_met).map(|(leaves, _)| leaves).collect();
-        let features = offered(&self.families(device)?).without(&missing.join(" "));
+        let features = offered(families).without(&missing.join(" "));
         Ok((Vec::new(), Finish::Is(Outcome::GetCstaFeatures { features })))
     }
 
@@ -121,6 +125,7 @@ impl Planner<'_> {
             Service::GetForwarding { .. } => self.read_forwarding(families, || Ok(extension.clone())),
             Service::GetDoNotDisturb { .. } => self.read_do_not_disturb(families, || Ok(extension.clone())),
             Service::GetMessageWaitingIndicator { .. } => self.count_messages(mailboxes),
+            Service::GetCstaFeatures { line: Some(device) } => self.features_with(device, families, true),
             _ => self.plan(service),
         }
     }

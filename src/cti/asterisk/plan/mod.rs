@@ -208,6 +208,7 @@ pub fn device_of(service: &Service) -> &str {
         | Service::SetDoNotDisturb { device, .. }
         | Service::GetDoNotDisturb { device }
         | Service::GetMessageWaitingIndicator { device }
+        | Service::GetCstaFeatures { line: Some(device) }
         | Service::MakeCall { calling: device, .. } => device,
         Service::AnswerCall { call }
         | Service::RetrieveCall { call }

@@ -90,6 +90,19 @@ fn a_phone_costs_five_queries_at_most_and_one_for_each_setting_that_is_on() {
 }
 
 #[test]
+fn the_lamp_and_the_features_for_a_phone_page_cost_one_query_each() {
+    let mut site = site(None, true);
+    routine(&mut site, &monitor(LAST));
+    let (device, line) = (LAST.into(), Some(LAST.into()));
+    for service in [Service::GetMessageWaitingIndicator { device }, Service::GetCstaFeatures { line }] {
+        site.actions.clear();
+        let outcome = routine(&mut site, &service);
+        assert_eq!(site.actions.len(), 1, "{:?}", site.actions);
+        assert_eq!(site.request(1, &service), [answer(1, outcome)]);
+    }
+}
+
+#[test]
 fn the_large_families_of_freepbx_are_not_listed() {
     let mut site = site(None, true);
     follow_all(&mut site);

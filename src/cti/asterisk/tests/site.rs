@@ -90,7 +90,7 @@ impl Site {
 
     fn response(&self, action: &Block) -> Option<String> {
         let (id, variable) = (action.get("ActionID"), action.get("Variable"));
-        let stored = self.values.iter().rev().find(|(stored, _)| variable.starts_with(*stored));
+        let stored = (0..=variable.len()).rev().find_map(|end| self.values.get(variable.get(..end)?));
         let rest = match action.get("Action") {
             name if self.refused_for_stop == Some(name) => {
                 return Some(format!("Response: Error\nActionID: {id}\nMessage: Asterisk is shutting down\n\n"));
@@ -110,7 +110,7 @@ impl Site {
                     .filter_map(|key| key.strip_prefix(family)?.strip_prefix('/')?.split('/').next());
                 format!("Value: {:.1023}\n", Vec::from_iter(keys).join(","))
             }
-            "Getvar" => format!("Value: {}\n", stored.map_or("", |(_, value)| value)),
+            "Getvar" => format!("Value: {}\n", stored.map_or("", String::as_str)),
             _ => String::new(),
         };
         Some(format!("Response: Success\nActionID: {id}\n{rest}\n"))
