@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use lyncpin_node::client::{RccUser, UserOptions};
+use crate::client::{RccUser, UserOptions};
 
 pub fn line_of(extension: usize) -> String {
     format!("tel:+1425555{extension};ext={extension}")

@@ -4,6 +4,7 @@
 
 pub mod accounts;
 pub mod balancer;
+pub mod client;
 pub mod embedded;
 pub mod graph;
 pub mod icws;

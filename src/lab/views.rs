@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use lyncpin_node::client::RccUser;
 use lyncpin_protocol::csta::LocalState;
 
 use super::pbx::CallSeen;
+use crate::client::RccUser;
 
 /// The phone's state in each call, by the call's id.
 pub type PhoneCalls = BTreeMap<String, LocalState>;

@@ -10,7 +10,6 @@
 //! | [`supervision`], [`memory_limit`] | restarts, and the memory that the process may use |
 //! | [`counters`], [`trace`], [`logging`] | counters, traces, log |
 //! | [`calls`] | the replicated calls of all phones |
-//! | [`client`] | signs in like Lync, for the phone page and for tests |
 //! | [`entra`] | signs an application in to Entra ID |
 //! | [`actor`] | flows, router, sessions, links and failover |
 
@@ -18,7 +17,6 @@
 
 pub mod actor;
 pub mod calls;
-pub mod client;
 pub mod clock;
 pub mod counters;
 pub mod disk_space;

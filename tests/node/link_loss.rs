@@ -8,8 +8,8 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use lyncpin_lab::client::{Phase, RccUser, Reply as Answer, Unanswered};
 use lyncpin_lab::pbx::{Did, Occurrence, Request};
-use lyncpin_node::client::{Phase, RccUser, Reply as Answer, Unanswered};
 use lyncpin_protocol::csta::{Failure, MonitorObject, Service};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};

@@ -11,8 +11,8 @@ use std::time::Duration;
 use lyncpin::gateway::api::{API, metric_names};
 use lyncpin_config::Admin;
 use lyncpin_http::AdminServer;
+use lyncpin_lab::client::{FrontEnd, FrontEndOptions, Phase, UserOptions};
 use lyncpin_lab::pbx::Request;
-use lyncpin_node::client::{FrontEnd, FrontEndOptions, Phase, UserOptions};
 
 use crate::support::gateway::{Lab, Plan, line};
 use crate::support::http;

@@ -5,8 +5,8 @@
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use lyncpin_lab::client::{FrontEnd, FrontEndOptions, Product, RccUser, UserOptions};
 use lyncpin_lab::pbx::{Reply, Request};
-use lyncpin_node::client::{FrontEnd, FrontEndOptions, Product, RccUser, UserOptions};
 
 use crate::support::gateway::{FIRST, Lab, Plan, line};
 

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use lyncpin::gateway::api::API;
 use lyncpin_http::AdminServer;
-use lyncpin_node::client::Phase;
+use lyncpin_lab::client::Phase;
 use lyncpin_node::trace::{Capture, Direction, Line, LineKind};
 
 use crate::support::gateway::{Lab, Plan};

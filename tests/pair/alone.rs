@@ -1,11 +1,11 @@
 //! `without_quorum = "serve_alone"`: the last node takes users, and the pair is whole again without an operator.
 
 use futures_util::future::join_all;
+use lyncpin_lab::client::{FrontEnd, FrontEndOptions, RccUser, Unanswered};
 use lyncpin_lab::pbx::Request;
 use lyncpin_lab::process::free_address;
 use lyncpin_lab::trunk::Phase;
 use lyncpin_lab::workload;
-use lyncpin_node::client::{FrontEnd, FrontEndOptions, RccUser, Unanswered};
 use serde_json::{Value, json};
 use tokio::net::TcpListener;
 

@@ -2,8 +2,8 @@
 
 use std::fs;
 
+use lyncpin_lab::client::RccUser;
 use lyncpin_lab::workload;
-use lyncpin_node::client::RccUser;
 use rcgen::{CertificateParams, Issuer, KeyPair, date_time_ymd};
 use serde_json::{Value, json};
 

@@ -1,7 +1,7 @@
 //! A drain moves all users to the other node.
 
 use futures_util::future::join_all;
-use lyncpin_node::client::RccUser;
+use lyncpin_lab::client::RccUser;
 
 use crate::support::pair::{Pair, run};
 use crate::support::users::{all_go_on, identities, is_ready_for_switchover, served_by};

@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use futures_util::future::join_all;
-use lyncpin_node::client::{Spread, Unanswered};
+use lyncpin_lab::client::{Spread, Unanswered};
 use lyncpin_node::trace::{Line, LineKind};
 
 use crate::support::pair::{self, PATIENCE, Pair, until};

@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicU8, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use lyncpin_node::client::{Direction, FlowId, FrontEnd, FrontEndOptions, RccUser, Tap, UserOptions};
+use lyncpin_lab::client::{Direction, FlowId, FrontEnd, FrontEndOptions, RccUser, Tap, UserOptions};
 use lyncpin_protocol::sip::Message;
 use lyncpin_protocol::sip::stream::{Frame, Framer, Limits};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};

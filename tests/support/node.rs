@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
 
 use lyncpin_http::LinkView;
+use lyncpin_lab::client::FrontEnd;
 use lyncpin_lab::process::free_address;
-use lyncpin_node::client::FrontEnd;
 use serde_json::Value;
 use tempfile::TempDir;
 

@@ -11,9 +11,9 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use lyncpin_lab::accounts;
+use lyncpin_lab::client::{FrontEnd, FrontEndOptions, RccUser, Spread, UserOptions};
 use lyncpin_lab::pair::{Addresses, Settings, WITNESS, config_of};
 use lyncpin_lab::pbx::{Entry, Reply, Request};
-use lyncpin_node::client::{FrontEnd, FrontEndOptions, RccUser, Spread, UserOptions};
 use lyncpin_node::trace::{Line, LineKind};
 use tempfile::TempDir;
 use tokio::net::{TcpListener, TcpStream};

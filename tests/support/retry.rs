@@ -1,6 +1,6 @@
 //! Repeats a client's request while the response is "try again later". A busy machine may lose its quorum for a moment.
 
-use lyncpin_node::client::{RccUser, SignInError, Unanswered};
+use lyncpin_lab::client::{RccUser, SignInError, Unanswered};
 
 use super::wait::{WAIT, Wait};
 

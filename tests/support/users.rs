@@ -3,8 +3,8 @@
 use std::net::SocketAddr;
 
 use futures_util::future::join_all;
+use lyncpin_lab::client::{CallView, FrontEnd, FrontEndOptions, Phase, RccUser, UserOptions};
 use lyncpin_lab::workload;
-use lyncpin_node::client::{CallView, FrontEnd, FrontEndOptions, Phase, RccUser, UserOptions};
 
 use super::pair::{PATIENCE, Pair};
 use super::retry::sign_in;

@@ -4,12 +4,12 @@ use std::path::Path;
 use std::time::Duration;
 
 use lyncpin_lab::accounts::users_csv;
+use lyncpin_lab::client::RccUser;
 use lyncpin_lab::pair::{Addresses, Pair, Settings, configure, csta_links, log_of, name_of};
 use lyncpin_lab::pbx::{Did, Entry, Occurrence, PbxLab, Reply, Request};
 use lyncpin_lab::pbx_control::PbxControl;
 use lyncpin_lab::process::Process;
 use lyncpin_lab::views::{by_phone, difference};
-use lyncpin_node::client::RccUser;
 use lyncpin_protocol::csta::Service;
 use tempfile::TempDir;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};

@@ -4,8 +4,8 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
 use futures_util::future::try_join_all;
+use lyncpin_lab::client::RccUser;
 use lyncpin_lab::workload::talk;
-use lyncpin_node::client::RccUser;
 
 use super::place::{Build, PATIENCE, Place, Variant};
 use super::table::{Goal, Table, median};

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use anyhow::Result;
 use futures_util::future::try_join_all;
+use lyncpin_lab::client::RccUser;
 use lyncpin_lab::pair::Addresses;
-use lyncpin_node::client::RccUser;
 use tokio::time::sleep;
 
 use super::place::{Build, Place, command, commands_during, until};

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use anyhow::Result;
 use lyncpin_cluster::peer::crypto_provider;
-use lyncpin_node::client::{FrontEnd, FrontEndOptions, Io, Secure};
+use lyncpin_lab::client::{FrontEnd, FrontEndOptions, Io, Secure};
 use tokio::net::TcpListener;
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::rustls::ServerConfig;

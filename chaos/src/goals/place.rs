@@ -10,9 +10,9 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, ensure};
 use futures_util::future::try_join_all;
 use lyncpin_lab::accounts::{account, users_csv};
+use lyncpin_lab::client::{FLOWS_MAX, FrontEnd, RccUser};
 use lyncpin_lab::pair::{Addresses, Pair, Settings, WITNESS, configure, csta_links};
 use lyncpin_lab::pbx::{DeviceRange, PbxLab, PbxOptions};
-use lyncpin_node::client::{FLOWS_MAX, FrontEnd, RccUser};
 use tokio::time::sleep;
 
 use super::front_end;

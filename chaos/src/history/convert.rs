@@ -1,7 +1,7 @@
 //! Converts reports of the product's client, and services of the PBX, to history entries. Live and simulated
 //! runs use the same code.
 
-use lyncpin_node::client::{self, OperationResult};
+use lyncpin_lab::client::{self, OperationResult};
 use lyncpin_protocol::csta::{EventBody, MonitorObject, Service};
 
 use super::{Done, Entry, EntryKind, Operation, PbxRequest};

@@ -1,6 +1,6 @@
 //! A message of a dialog, as a client sent or received it.
 
-use lyncpin_node::client::{self, Direction};
+use lyncpin_lab::client::{self, Direction};
 use lyncpin_protocol::csta::{Outcome, Payload, decode};
 use lyncpin_protocol::sip;
 use serde::{Deserialize, Serialize};

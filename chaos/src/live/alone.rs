@@ -7,9 +7,9 @@ use std::time::{Duration, Instant};
 use lyncpin_core::failover::alone::LAST_RESORT;
 use lyncpin_http::SessionView;
 use lyncpin_lab::balancer::{answer_to, passes, serves};
+use lyncpin_lab::client::{RccUser, Unanswered};
 use lyncpin_lab::pbx_control::PbxControl;
 use lyncpin_lab::workload::Workload;
-use lyncpin_node::client::{RccUser, Unanswered};
 use serde::Deserialize;
 use tokio::sync::watch;
 

@@ -12,8 +12,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use lyncpin_lab::client::{self, CallView, Phase, RccUser};
 use lyncpin_lab::workload::{CallFailure, Caller, PATIENCE, Shift};
-use lyncpin_node::client::{self, CallView, Phase, RccUser};
 use parking_lot::Mutex;
 use serde_json::Value;
 use tokio::task::JoinSet;

@@ -82,7 +82,7 @@ pub enum LiveError {
     #[error("the nodes do not serve within {0} s; see the logs in the run's folder")]
     NeverServed(u64),
     #[error("{user} cannot sign in: {error}")]
-    SignIn { user: String, error: lyncpin_node::client::SignInError },
+    SignIn { user: String, error: lyncpin_lab::client::SignInError },
     #[error("user {user} cannot make the call that is to last: {error}")]
     NoCall { user: String, error: lyncpin_lab::workload::CallFailure },
     #[error("no such scenario: {0}; `chaos live --list` names them")]

@@ -9,10 +9,10 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use clap::Args;
 use lyncpin_lab::accounts::{account, phone_of, users_csv};
+use lyncpin_lab::client::{CallView, FrontEnd, FrontEndOptions, Phase, RccUser};
 use lyncpin_lab::pbx::{DeviceRange, PbxLab, PbxOptions};
 use lyncpin_lab::process::free_address;
 use lyncpin_lab::workload::{CallFailure, Caller};
-use lyncpin_node::client::{CallView, FrontEnd, FrontEndOptions, Phase, RccUser};
 use serde::Serialize;
 use tokio::task::JoinSet;
 

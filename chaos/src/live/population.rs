@@ -7,9 +7,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use lyncpin_lab::accounts::account;
+use lyncpin_lab::client::{self, FrontEnd, FrontEndOptions, RccUser, UserOptions};
 use lyncpin_lab::views::{PhoneCalls, seen_by};
 use lyncpin_lab::workload::Results;
-use lyncpin_node::client::{self, FrontEnd, FrontEndOptions, RccUser, UserOptions};
 use tokio::net::TcpListener;
 
 use super::LiveError;

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
 
+use lyncpin_lab::client::{self, Direction, FlowId, RccUser, Tap};
 use lyncpin_lab::workload::Results;
-use lyncpin_node::client::{self, Direction, FlowId, RccUser, Tap};
 use lyncpin_protocol::sip::Message as SipMessage;
 use parking_lot::Mutex;
 

@@ -5,9 +5,9 @@ use std::process::Command;
 use std::sync::Arc;
 use std::time::Duration;
 
+use lyncpin_lab::client::RccUser;
 use lyncpin_lab::pbx_control::PbxControl;
 use lyncpin_lab::workload::{self, Mix};
-use lyncpin_node::client::RccUser;
 use lyncpin_protocol::csta::Service;
 use tokio::task::JoinSet;
 

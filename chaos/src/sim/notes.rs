@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use lyncpin_node::client::{self, Direction, FlowId, Tap};
+use lyncpin_lab::client::{self, Direction, FlowId, Tap};
 use lyncpin_protocol::sip;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::time::Instant;

@@ -9,7 +9,7 @@ use lyncpin_cluster::raft::Timers;
 use lyncpin_cluster::runtime;
 use lyncpin_core::people::user_index::{Appearance, UserIndex};
 use lyncpin_core::session::config::{OUT_OF_SERVICE_AFTER_MS, STATUS_GRACE_MS, SessionConfig};
-use lyncpin_node::client::Spread;
+use lyncpin_lab::client::Spread;
 use lyncpin_protocol::csta::Features;
 use serde::Serialize;
 use tokio::io::DuplexStream;

@@ -4,7 +4,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use futures_util::future::join_all;
-use lyncpin_node::client::{Phase, RccUser, Reply, SignInError, Unanswered, Violation};
 use lyncpin_node::runtime::spawn_task;
 use lyncpin_node::supervision::spec::Backoff;
 use lyncpin_protocol::csta::{Failure, Service};
@@ -13,6 +12,7 @@ use tokio::task::{JoinError, JoinHandle};
 use tokio::time::sleep;
 
 use super::{CommandResult, LoadMix, LoadResults};
+use crate::client::{Phase, RccUser, Reply, SignInError, Unanswered, Violation};
 use crate::pbx_control::PbxControl;
 use crate::workload::{CallFailure, Caller, RequestCounts, Results, Shift, send_request, talk};
 

@@ -14,7 +14,6 @@ use std::time::{Duration, Instant};
 use clap::Args;
 use futures_util::future::join_all;
 use futures_util::{StreamExt, stream};
-use lyncpin_node::client::{Direction, FlowId, FrontEnd, FrontEndOptions, Phase, RccUser, SignInError, Tap};
 use lyncpin_node::runtime::spawn_task;
 use lyncpin_protocol::sip::Message;
 use serde::{Deserialize, Serialize};
@@ -28,6 +27,7 @@ use super::pbx_control::PbxControl;
 use super::views::{PhoneCalls, by_phone, difference};
 use super::workload::{CallFailure, blind_times_ms};
 use super::{balancer, lines};
+use crate::client::{Direction, FlowId, FrontEnd, FrontEndOptions, Phase, RccUser, SignInError, Tap};
 use crate::workload::RequestCounts;
 
 /// Limit of concurrent sign-ins, refreshes and calls.

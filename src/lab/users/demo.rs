@@ -5,7 +5,6 @@ use std::io::Write as _;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_node::client::{Direction, FlowId, FrontEnd, FrontEndOptions, Secure, Tap, UserOptions};
 use lyncpin_protocol::csta::{self, EventBody, Payload};
 use lyncpin_protocol::sip::{Message, StartLine};
 use tokio::time::{Instant, sleep};
@@ -13,6 +12,7 @@ use tokio::time::{Instant, sleep};
 use super::UsersError;
 use super::options::UsersOptions;
 use super::report::{Report, Tally, add, read};
+use crate::client::{Direction, FlowId, FrontEnd, FrontEndOptions, Secure, Tap, UserOptions};
 use crate::workload::{Caller, Plan, Players};
 
 /// Prints time, arrow, message; one line each.

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
-use lyncpin_node::client::{FrontEnd, FrontEndOptions, History, RccUser, Secure, Spread, UserOptions};
 use lyncpin_node::runtime::spawn_task;
 use parking_lot::Mutex;
 use tokio::net::TcpListener;
@@ -15,6 +14,7 @@ use tokio::time::{Instant, MissedTickBehavior, interval, sleep, sleep_until, tim
 
 use super::options::{UsersOptions, fill};
 use super::report::{Report, Tally, add, read};
+use crate::client::{FrontEnd, FrontEndOptions, History, RccUser, Secure, Spread, UserOptions};
 use crate::workload::{Caller, Plan, Players};
 
 /// Limit of concurrent sign-ins and sign-outs.

@@ -12,7 +12,6 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use lyncpin_node::client::{History, Io, Secure, StreamedHistory, UserOptions};
 use lyncpin_node::runtime::spawn_task;
 use lyncpin_node::transport::{RustlsEngine, TlsClient, TlsError, TlsFiles, TlsOptions};
 use lyncpin_protocol::sip::Uri;
@@ -21,6 +20,7 @@ use tokio::io::{AsyncWriteExt, BufWriter};
 use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
 
+use crate::client::{History, Io, Secure, StreamedHistory, UserOptions};
 use engine::Engine;
 pub use options::{PopulationError, USERS_MAX, UsersOptions};
 pub use report::{Meter, Report, Timing};

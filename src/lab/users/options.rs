@@ -6,8 +6,9 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueEnum};
 use lyncpin_config::{Diagnostic, Encoding, NotText, USUAL_ENCODINGS, decode};
-use lyncpin_node::client::{Product, UserOptions};
 use lyncpin_people::files::{Column, LINE_COLUMN, SIP_COLUMN, Table};
+
+use crate::client::{Product, UserOptions};
 
 /// Simulated Lync users that sign in and call each other.
 ///

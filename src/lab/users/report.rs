@@ -6,10 +6,10 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use hdrhistogram::Histogram;
-use lyncpin_node::client::{FrontEnd, RccUser, Reply, Unanswered, Violation};
 use parking_lot::Mutex;
 use serde::Serialize;
 
+use crate::client::{FrontEnd, RccUser, Reply, Unanswered, Violation};
 use crate::workload::{Results, Step};
 
 /// All durations in microseconds.

@@ -1,11 +1,7 @@
-#[expect(dead_code, reason = "the tests of the client use the rest")]
-#[path = "../../node/client/fake/mod.rs"]
-mod fake;
-
 use clap::Parser;
 
-use self::fake::FakeGateway;
 use super::*;
+use crate::client::fake::FakeGateway;
 
 #[derive(Parser)]
 struct Line {
@@ -127,7 +123,7 @@ async fn users_come_from_a_file() {
     let found = found.expect("two users");
     assert_eq!((found[0].user.as_str(), found[1].line.as_str()), ("sip:a@x", "tel:+2"));
     assert_eq!(found[1].user, "sip:b@x");
-    assert_eq!(found[0].product, lyncpin_node::client::Product::Lcs2005);
+    assert_eq!(found[0].product, crate::client::Product::Lcs2005);
     std::fs::write(&file, b"sip,line\nj\xf6rg@x,tel:+1\n").expect("written");
     let read =
         |encoding| super::options::population(&UsersOptions { users_csv: Some(file.clone()), encoding, ..options("") });

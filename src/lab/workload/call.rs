@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use lyncpin_node::client::{Call, CallView, Phase, RccUser};
 use tokio::time::{Instant, sleep};
 
 use super::Step;
 use super::caller::{CallFailure, Caller};
 use super::tasks::Workload;
 use crate::accounts::phone_of;
+use crate::client::{Call, CallView, Phase, RccUser};
 use crate::random::Rng;
 
 /// The steps of one call.

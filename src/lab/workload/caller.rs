@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use lyncpin_node::client::{CallView, Phase, RccUser, Reply, Unanswered};
 use tokio::time::Instant;
 
 use super::{Results, Step};
+use crate::client::{CallView, Phase, RccUser, Reply, Unanswered};
 
 /// A step of a call that went wrong.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

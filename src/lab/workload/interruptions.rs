@@ -4,11 +4,11 @@ use std::io;
 use std::time::{Duration, Instant};
 
 use futures_util::future::try_join_all;
-use lyncpin_node::client::RccUser;
 use lyncpin_protocol::csta::Service;
 use serde::{Deserialize, Serialize};
 
 use super::Shift;
+use crate::client::RccUser;
 
 /// Time between a user's last answer and the end of the load that does not count as a pause.
 const END_TOLERANCE: Duration = Duration::from_millis(500);

@@ -10,18 +10,18 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use lyncpin_node::client::{RccUser, Reply, Unanswered};
-use tokio::time::sleep;
-
 pub use call::{Plan, Players};
 pub use caller::{CallFailure, Caller, talk};
 pub use interruptions::{RequestCounts, blind_times_ms, send_request};
 pub use tasks::{Mix, PATIENCE, Workload};
+use tokio::time::sleep;
+
+use crate::client::{RccUser, Reply, Unanswered};
 
 /// Receives what callers do, in the order of their actions. Each method does nothing by default.
 ///
 /// This is about calls. To record every request and event of a client, give its front end a
-/// [`History`](lyncpin_node::client::History).
+/// [`History`](crate::client::History).
 pub trait Results: Send + Sync {
     /// A command has its answer, or gets none. `about`: the number dialled, or the call.
     fn answered(&self, _command: &'static str, _about: &str, _answer: &Result<Reply, Unanswered>) {}

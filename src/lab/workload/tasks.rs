@@ -4,7 +4,6 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use lyncpin_node::client::{Phase, RccUser};
 use lyncpin_protocol::csta::Service;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
@@ -13,6 +12,7 @@ use super::caller::{Caller, talk};
 use super::interruptions::send_request;
 use super::{Results, Shift};
 use crate::accounts::phone_of;
+use crate::client::{Phase, RccUser};
 use crate::pbx_control::PbxControl;
 use crate::random::Rng;
 

@@ -1,7 +1,7 @@
 //! Two pairs that share a domain and a phone system.
 
+use lyncpin_lab::client::{Phase, RccUser, UserOptions};
 use lyncpin_lab::pbx::Request;
-use lyncpin_node::client::{Phase, RccUser, UserOptions};
 use serde_json::Value;
 
 use super::administrator::Administrator;

@@ -1,6 +1,6 @@
 //! Answering on phones without remote control.
 
-use lyncpin_node::client::Phase::{Alerting, Talking};
+use lyncpin_lab::client::Phase::{Alerting, Talking};
 
 use super::rig::{Wanted, done, refused, with_all, with_wanted};
 use super::site::until_queue_log;

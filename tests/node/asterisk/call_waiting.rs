@@ -1,6 +1,6 @@
 //! Consultations at a phone that has call waiting off, and so refuses a second call as busy.
 
-use lyncpin_node::client::Phase::{Alerting, Failed, Held, Ringing, Talking};
+use lyncpin_lab::client::Phase::{Alerting, Failed, Held, Ringing, Talking};
 
 use super::generated::Plan;
 use super::rig::{Person, Wanted, done, with, with_on};

@@ -1,6 +1,6 @@
 //! Calls of two users: placed in Lync, at the phone and from outside, and answered, held and ended on either side.
 
-use lyncpin_node::client::Phase::{Alerting, Held, Ringing, Talking};
+use lyncpin_lab::client::Phase::{Alerting, Held, Ringing, Talking};
 
 use super::rig::{done, talk, with};
 use super::site::until_stored;

@@ -1,6 +1,6 @@
 //! Calls with G.729, for which Asterisk has no translator. It ends such a call if a third channel enters its bridge.
 
-use lyncpin_node::client::Phase::{Alerting, Held, Talking};
+use lyncpin_lab::client::Phase::{Alerting, Held, Talking};
 
 use super::generated::{Plan, replace};
 use super::rig::{Wanted, done, refused, with_on};

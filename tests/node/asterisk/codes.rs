@@ -1,6 +1,6 @@
 //! A code that is dialled during a call, as by a button of the front desk, does not leave the caller on hold.
 
-use lyncpin_node::client::Phase::{Alerting, Held, Talking};
+use lyncpin_lab::client::Phase::{Alerting, Held, Talking};
 
 use super::generated::Plan;
 use super::rig::{Wanted, done, with, with_on};

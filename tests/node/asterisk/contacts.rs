@@ -1,6 +1,6 @@
 //! Several phones at one endpoint, phones that are replaced, and a forwarding in the phone's own menu.
 
-use lyncpin_node::client::Phase::{Alerting, Held, Initiated, Talking};
+use lyncpin_lab::client::Phase::{Alerting, Held, Initiated, Talking};
 
 use super::rig::{Wanted, done, with, with_all};
 use crate::support::wait::until;

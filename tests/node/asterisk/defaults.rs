@@ -1,6 +1,6 @@
 //! A link with nothing but an address and a password, and what its clients are offered.
 
-use lyncpin_node::client::Phase::{Alerting, Held, Talking};
+use lyncpin_lab::client::Phase::{Alerting, Held, Talking};
 use lyncpin_protocol::csta::{Outcome, Service};
 
 use super::rig::{Person, Site, Wanted, done, refused, with_all};

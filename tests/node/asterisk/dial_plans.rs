@@ -1,6 +1,6 @@
 //! The gateway learns nothing by running the site's dial plan, and refuses no number that has an extension.
 
-use lyncpin_node::client::Phase::{Alerting, Talking};
+use lyncpin_lab::client::Phase::{Alerting, Talking};
 
 use super::generated::{CHECKS_THE_CALLER, NOTES_ITS_RUN, Plan, READS_ITS_CHANNEL, assert_unharmed, route};
 use super::rig::{Wanted, done, refused, with, with_all, with_on};

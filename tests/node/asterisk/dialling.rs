@@ -1,6 +1,6 @@
 //! A call from the client is a call from the phone.
 
-use lyncpin_node::client::Phase::{Alerting, Ringing, Talking};
+use lyncpin_lab::client::Phase::{Alerting, Ringing, Talking};
 
 use super::generated::{PARK, Plan, route};
 use super::rig::{Person, Wanted, done, refused, with, with_all, with_on};

@@ -1,6 +1,6 @@
 //! Forwarding, do-not-disturb, messages, and failed calls.
 
-use lyncpin_node::client::Phase::{Alerting, Ringing, Talking};
+use lyncpin_lab::client::Phase::{Alerting, Ringing, Talking};
 use lyncpin_protocol::csta::Outcome;
 
 use super::rig::{Wanted, done, refused, with, with_all};

@@ -1,6 +1,6 @@
 //! Calls that ring several phones: ring groups, ring groups over Local channels, queues.
 
-use lyncpin_node::client::Phase::{Alerting, Talking};
+use lyncpin_lab::client::Phase::{Alerting, Talking};
 
 use super::rig::{done, with};
 

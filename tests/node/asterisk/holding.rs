@@ -1,6 +1,6 @@
 //! Hold on phones without remote control, and on slow ones. The site must not notice that Asterisk does it.
 
-use lyncpin_node::client::Phase::{Held, Talking};
+use lyncpin_lab::client::Phase::{Held, Talking};
 
 use super::rig::{Wanted, done, refused, talk, with, with_all, with_wanted};
 use super::site::{call_records, channels, is_recorded, queue_log, until_queue_log, until_stored};

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use lyncpin_node::client::Phase::Talking;
+use lyncpin_lab::client::Phase::Talking;
 
 use super::rig::{Site, Wanted, done, talk, with, with_wanted};
 use crate::support::asterisk::{PATIENCE, lab, lab_command, shared};

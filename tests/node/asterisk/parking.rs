@@ -1,6 +1,6 @@
 //! Transfers to a parking lot. Asterisk accepts them before it has parked the caller.
 
-use lyncpin_node::client::Phase::{Held, Talking};
+use lyncpin_lab::client::Phase::{Held, Talking};
 
 use super::generated::{PARK, Plan};
 use super::rig::{Wanted, done, refused, with_on};

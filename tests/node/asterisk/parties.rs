@@ -1,6 +1,6 @@
 //! The client shows the party that the phone shows, and no number that is withheld.
 
-use lyncpin_node::client::Phase::{Alerting, Ringing, Talking};
+use lyncpin_lab::client::Phase::{Alerting, Ringing, Talking};
 use lyncpin_protocol::csta::DeviceRef;
 
 use super::rig::{Person, Wanted, done, with, with_all};

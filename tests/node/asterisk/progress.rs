@@ -1,6 +1,6 @@
 //! A call from the client is shown as answered only when it is. The user's own phone is up long before that.
 
-use lyncpin_node::client::Phase::{Alerting, Failed, Ringing, Talking};
+use lyncpin_lab::client::Phase::{Alerting, Failed, Ringing, Talking};
 
 use super::rig::{Person, done, with};
 use super::site::Phone;

@@ -4,8 +4,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use lyncpin_lab::client::Phase::{self, Alerting, Held, Ringing, Talking};
 use lyncpin_lab::random::Rng;
-use lyncpin_node::client::Phase::{self, Alerting, Held, Ringing, Talking};
 use serde_json::Value;
 
 use super::generated::{PARK, Plan, ROUTES, assert_unharmed};
@@ -79,7 +79,7 @@ fn expected(all: &[Value], person: &Person<'_>) -> Vec<&'static str> {
 }
 
 fn shown(person: &Person<'_>) -> Vec<&'static str> {
-    let phase = |call: &lyncpin_node::client::Call| match call.phase() {
+    let phase = |call: &lyncpin_lab::client::Call| match call.phase() {
         Held => "held",
         Talking => "talking",
         Ringing => "calling",

@@ -3,9 +3,9 @@
 
 use std::time::{Duration, Instant};
 
+use lyncpin_lab::client::Phase::{Alerting, Held, Ringing, Talking};
+use lyncpin_lab::client::{Reply, Unanswered};
 use lyncpin_lab::random::Rng;
-use lyncpin_node::client::Phase::{Alerting, Held, Ringing, Talking};
-use lyncpin_node::client::{Reply, Unanswered};
 
 use super::generated::{PARK, Plan, ROUTES, assert_unharmed};
 use super::random::setting;

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::ops::Deref;
 
 use lyncpin_lab::accounts::{account, line_of};
+use lyncpin_lab::client::{Call, CallView, FrontEnd, Phase, RccUser, Reply};
 use lyncpin_lab::workload;
-use lyncpin_node::client::{Call, CallView, FrontEnd, Phase, RccUser, Reply};
 
 use super::requests::assert_only_listed_requests;
 use super::site::Phone;
@@ -298,12 +298,12 @@ fn numbers_in(call: &Call) -> BTreeSet<String> {
 }
 
 /// Asserts that the service was refused. Returns the reason.
-pub fn refused(answer: Result<Reply, lyncpin_node::client::Unanswered>) -> String {
+pub fn refused(answer: Result<Reply, lyncpin_lab::client::Unanswered>) -> String {
     answer.unwrap().refusal().expect("a refusal").value().unwrap_or_default().to_owned()
 }
 
 /// Asserts that the service was carried out. Returns the id of its call, if any.
-pub fn done(answer: Result<Reply, lyncpin_node::client::Unanswered>) -> String {
+pub fn done(answer: Result<Reply, lyncpin_lab::client::Unanswered>) -> String {
     let reply = answer.unwrap();
     assert!(reply.is_done(), "{:?}", reply.refusal());
     reply.call().map(|call| call.call.clone()).unwrap_or_default()

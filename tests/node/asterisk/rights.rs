@@ -1,6 +1,6 @@
 //! The client can do what its phone may do, and no more.
 
-use lyncpin_node::client::Phase::{Alerting, Failed, Held, Talking};
+use lyncpin_lab::client::Phase::{Alerting, Failed, Held, Talking};
 
 use super::generated::Plan;
 use super::rig::{Wanted, done, refused, with_all, with_on};

@@ -1,7 +1,7 @@
 //! The real softphone baresip as the desk phone. It has no remote control, ends a call on a NOTIFY that it does not
 //! know, and holds its first call when it takes a second one.
 
-use lyncpin_node::client::Phase::{Alerting, Held, Initiated, Talking};
+use lyncpin_lab::client::Phase::{Alerting, Held, Initiated, Talking};
 
 use super::rig::{Person, Site, done, with};
 use super::site::{Phone, channels};

@@ -4,10 +4,10 @@
 use std::time::Duration;
 
 use lyncpin_lab::accounts::row;
+use lyncpin_lab::client::Phase::{Alerting, Held, Talking};
+use lyncpin_lab::client::{FrontEnd, FrontEndOptions};
 use lyncpin_lab::pair::{Addresses, Settings, WITNESS};
 use lyncpin_lab::pbx::{DeviceRange, OutsideDoes, OutsideRule, PbxLab, PbxOptions, Request};
-use lyncpin_node::client::Phase::{Alerting, Held, Talking};
-use lyncpin_node::client::{FrontEnd, FrontEndOptions};
 use lyncpin_protocol::csta::LocalState;
 
 use super::rig::{Person, Wanted, block_on, done, link, start_gateway, user};

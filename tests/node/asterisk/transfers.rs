@@ -1,6 +1,6 @@
 //! Calls that change their parties: consultation, transfer, conference, deflection.
 
-use lyncpin_node::client::Phase::{Alerting, Held, Ringing, Talking};
+use lyncpin_lab::client::Phase::{Alerting, Held, Ringing, Talking};
 
 use super::generated::Plan;
 use super::rig::{Person, Wanted, done, refused, talk, with, with_all, with_on};
@@ -21,7 +21,7 @@ async fn consult(ann: &Person<'_>, bob: &Person<'_>, carol: &Person<'_>) -> [Str
 /// Waits for a ringing call from this number.
 async fn rings_from(person: &Person<'_>, number: &str) -> String {
     let is_from =
-        |call: &&lyncpin_node::client::Call| call.calling.as_device().is_some_and(|caller| number_in(caller) == number);
+        |call: &&lyncpin_lab::client::Call| call.calling.as_device().is_some_and(|caller| number_in(caller) == number);
     let found = person.until(PATIENCE, |view| Some(view.calls().iter().find(is_from)?.id.clone())).await;
     found.unwrap_or_else(|| panic!("{:#?} has no call from {number}", person.view().calls()))
 }

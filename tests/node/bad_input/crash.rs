@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use lyncpin::gateway::Options;
 use lyncpin_cti::{BoxedStream, Connecting, Connector, CtiAddress};
+use lyncpin_lab::client::RccUser;
 use lyncpin_lab::pbx::{Entry, Occurrence, Request};
-use lyncpin_node::client::RccUser;
 use lyncpin_protocol::csta::{Outcome, Service};
 use lyncpin_protocol::id::SessionId;
 
@@ -51,7 +51,7 @@ fn a_crashed_session_continues_with_the_same_dialog_and_monitor() {
         kill(rig, &dave).await;
         assert!(carol.answer(&theirs).await.unwrap().is_done());
         dave.until(super::rig::PATIENCE, |view| {
-            (view.phase(&call)? == lyncpin_node::client::Phase::Talking).then_some(())
+            (view.phase(&call)? == lyncpin_lab::client::Phase::Talking).then_some(())
         })
         .await
         .unwrap();

@@ -11,9 +11,9 @@ use lyncpin::cli::serve::Serve;
 use lyncpin::gateway::{Gateway, Options, block_on};
 use lyncpin_core::session::Session;
 use lyncpin_http::{ApiError, Backend, Done, NodeCommand};
+use lyncpin_lab::client::{FrontEnd, FrontEndOptions, RccUser, UserOptions};
 use lyncpin_lab::embedded;
 use lyncpin_lab::pbx::PbxLab;
-use lyncpin_node::client::{FrontEnd, FrontEndOptions, RccUser, UserOptions};
 use tempfile::TempDir;
 use tokio::task::{JoinHandle, spawn_local};
 

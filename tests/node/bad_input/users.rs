@@ -1,13 +1,13 @@
 //! Rules for sign-ins: stations, endpoints, limits, draining, and users who are added to or
 //! removed from their file.
 
+use lyncpin_lab::client::{SignInError, Unanswered, UserOptions};
 use lyncpin_lab::pbx::Request;
-use lyncpin_node::client::{SignInError, Unanswered, UserOptions};
 
 use super::rig::{PATIENCE, account, config_text, line, one_call, run, run_with};
 use crate::support::wait::until;
 
-fn status_of(result: Result<lyncpin_node::client::SignedIn, SignInError>) -> (u16, Option<u32>) {
+fn status_of(result: Result<lyncpin_lab::client::SignedIn, SignInError>) -> (u16, Option<u32>) {
     match result {
         Err(SignInError::Invite(Unanswered::Sip { status, retry_after_s, .. })) => (status, retry_after_s),
         other => panic!("{other:?}"),

@@ -1,8 +1,8 @@
 //! Where an Avaya AES differs from the standard: refusals, parties without a number, device ids, the switch's state.
 
 use lyncpin_http::Backend;
+use lyncpin_lab::client::{Phase, RccUser};
 use lyncpin_lab::pbx::Request;
-use lyncpin_node::client::{Phase, RccUser};
 use lyncpin_protocol::csta::{DeviceRef, Failure};
 
 use super::links::{credentials, dmcc, with_password};

@@ -5,9 +5,9 @@ use std::sync::{Arc, Mutex, OnceLock};
 use lyncpin::gateway::Options;
 use lyncpin_core::session::Session;
 use lyncpin_core::session::effect::NextHop;
+use lyncpin_lab::client::{Direction, EventAnswer, FlowId, FrontEnd, FrontEndOptions, Spread, Tap};
 use lyncpin_lab::pbx::Request;
 use lyncpin_node::actor::node::Connect;
-use lyncpin_node::client::{Direction, EventAnswer, FlowId, FrontEnd, FrontEndOptions, Spread, Tap};
 use lyncpin_node::transport::Stream;
 use lyncpin_protocol::sip::Message;
 

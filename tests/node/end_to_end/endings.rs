@@ -3,8 +3,8 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use lyncpin_lab::client::{FrontEndOptions, SignInError};
 use lyncpin_lab::pbx::{Reply, Request};
-use lyncpin_node::client::{FrontEndOptions, SignInError};
 use lyncpin_node::transport::{Peer, Stream};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;

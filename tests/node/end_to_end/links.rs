@@ -5,8 +5,8 @@ use std::sync::{Arc, OnceLock};
 
 use lyncpin::gateway::Options;
 use lyncpin_cti::{BoxedStream, Connecting, Connector, CtiAddress};
+use lyncpin_lab::client::FrontEndOptions;
 use lyncpin_lab::pbx::{Occurrence, PbxOptions, Request, SessionChange};
-use lyncpin_node::client::FrontEndOptions;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 use super::rig::{Files, PATIENCE, Wanted, account, is_clean, one_call, run, talk};

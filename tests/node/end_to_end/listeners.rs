@@ -3,7 +3,7 @@
 
 use std::net::SocketAddr;
 
-use lyncpin_node::client::{FrontEnd, FrontEndOptions};
+use lyncpin_lab::client::{FrontEnd, FrontEndOptions};
 use rcgen::ExtendedKeyUsagePurpose as Purpose;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpSocket, TcpStream};

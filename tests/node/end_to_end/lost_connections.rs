@@ -7,11 +7,11 @@ use std::sync::{Arc, Mutex, OnceLock};
 use futures_util::join;
 use lyncpin::gateway::Options;
 use lyncpin_core::session::effect::NextHop;
-use lyncpin_lab::pbx::Request;
-use lyncpin_node::actor::node::Connect;
-use lyncpin_node::client::{
+use lyncpin_lab::client::{
     CallView, Direction, EventAnswer, FlowId, FrontEnd, FrontEndOptions, Phase, RccUser, Spread, Tap,
 };
+use lyncpin_lab::pbx::Request;
+use lyncpin_node::actor::node::Connect;
 use lyncpin_node::transport::Stream;
 use lyncpin_protocol::sip::Message;
 

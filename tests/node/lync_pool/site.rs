@@ -3,9 +3,9 @@
 use std::fs;
 use std::net::SocketAddr;
 
+use lyncpin_lab::client::{RccUser, UserOptions};
 use lyncpin_lab::pbx::{DeviceRange, PbxLab, PbxOptions, Reply, Request};
 use lyncpin_lab::pool::{PoolLab, PoolOptions};
-use lyncpin_node::client::{RccUser, UserOptions};
 
 use super::client::WAIT_FOR_POOL;
 use crate::support::node::Node;

@@ -3,9 +3,9 @@
 use std::fs;
 use std::net::SocketAddr;
 
+use lyncpin_lab::client::{FrontEnd, FrontEndOptions, UserOptions};
 use lyncpin_lab::pbx::Occurrence;
 use lyncpin_lab::process::free_address;
-use lyncpin_node::client::{FrontEnd, FrontEndOptions, UserOptions};
 use lyncpin_protocol::csta::Service;
 use serde_json::{Value, json};
 

@@ -1,11 +1,11 @@
 //! One person, their phone system, a Lync pool, and the node between them.
 
 use lyncpin_lab::accounts::{account, users_csv};
+use lyncpin_lab::client::{FrontEnd, RccUser};
 use lyncpin_lab::icws::Centre;
 use lyncpin_lab::pbx::{DeviceRange, LinkOptions, PbxLab, PbxOptions, Reply, Request};
 use lyncpin_lab::pool::{ClientAction, PoolLab, PoolOptions};
 use lyncpin_lab::process::free_address;
-use lyncpin_node::client::{FrontEnd, RccUser};
 use lyncpin_presence::machine::LyncPresence;
 use tokio::time::sleep;
 

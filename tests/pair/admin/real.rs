@@ -6,7 +6,7 @@ use std::net::TcpStream;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use lyncpin_node::client::RccUser;
+use lyncpin_lab::client::RccUser;
 use serde_json::{Value, json};
 
 use super::stranger::intrude;

@@ -4,10 +4,10 @@ use std::fs;
 use std::net::{SocketAddr, TcpListener};
 use std::path::Path;
 
+use lyncpin_lab::client::{FrontEnd, FrontEndOptions, RccUser, UserOptions};
 use lyncpin_lab::pair::config_of;
 use lyncpin_lab::process::free_address;
 use lyncpin_lab::workload;
-use lyncpin_node::client::{FrontEnd, FrontEndOptions, RccUser, UserOptions};
 use serde_json::{Value, json};
 
 use super::single_node::SingleNode;

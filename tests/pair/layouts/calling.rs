@@ -3,7 +3,7 @@
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
-use lyncpin_node::client::RccUser;
+use lyncpin_lab::client::RccUser;
 
 use crate::support::pair::{PATIENCE, Pair};
 

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use lyncpin_node::client::{Phase, RccUser, Unanswered, Violation};
+use lyncpin_lab::client::{Phase, RccUser, Unanswered, Violation};
 
 use super::calling::Calling;
 use crate::support::pair::{PATIENCE, Pair};

@@ -6,7 +6,7 @@ use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_node::client::{FLOWS_MAX, FrontEnd, FrontEndOptions};
+use lyncpin_lab::client::{FLOWS_MAX, FrontEnd, FrontEndOptions};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 

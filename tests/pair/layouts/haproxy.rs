@@ -7,8 +7,8 @@ use std::path::Path;
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use lyncpin_lab::client::FrontEnd;
 use lyncpin_lab::process::free_address;
-use lyncpin_node::client::FrontEnd;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpSocket, TcpStream};
 

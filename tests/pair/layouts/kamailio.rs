@@ -7,8 +7,8 @@ use std::process::{Command, Output};
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use lyncpin_lab::client::{EventAnswer, FrontEnd};
 use lyncpin_lab::process::free_address;
-use lyncpin_node::client::{EventAnswer, FrontEnd};
 
 use super::front_end::front_end;
 use super::laboratory::Laboratory;

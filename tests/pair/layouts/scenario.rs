@@ -1,8 +1,8 @@
 //! Scenarios for a pair behind any proxy: users sign in and talk, and nodes are killed, frozen and
 //! restarted one at a time.
 
+use lyncpin_lab::client::{FrontEnd, UserOptions};
 use lyncpin_lab::pbx::Request;
-use lyncpin_node::client::{FrontEnd, UserOptions};
 use tokio::net::TcpStream;
 
 use super::checks::Users;

@@ -16,8 +16,8 @@ use std::fs;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
+use lyncpin_lab::client::{FrontEnd, FrontEndOptions, RccUser};
 use lyncpin_lab::workload;
-use lyncpin_node::client::{FrontEnd, FrontEndOptions, RccUser};
 use lyncpin_node::clock::seconds_until;
 use lyncpin_node::transport::CertificateFacts;
 use rcgen::{CertificateParams, Issuer, KeyPair};

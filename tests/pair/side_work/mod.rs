@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use lyncpin_http::feature::status::{PEER_WAIT, PublishedStatus, Report};
 use lyncpin_lab::accounts::users_csv;
-use lyncpin_node::client::RccUser;
+use lyncpin_lab::client::RccUser;
 
 use crate::support::http::Request;
 use crate::support::pair::{PATIENCE, Pair, run, until};

@@ -8,8 +8,8 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use lyncpin_lab::client::{RccUser, Violation, is_for_now};
 use lyncpin_lab::pbx::{Did, Entry, Occurrence, Request};
-use lyncpin_node::client::{RccUser, Violation, is_for_now};
 use lyncpin_protocol::sip::Message;
 use tokio::time::Instant;
 

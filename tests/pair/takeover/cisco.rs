@@ -11,8 +11,8 @@ use std::process::{Child, Command, Stdio};
 use std::rc::Rc;
 use std::time::Duration;
 
+use lyncpin_lab::client::{Phase, RccUser};
 use lyncpin_lab::process::free_address;
-use lyncpin_node::client::{Phase, RccUser};
 use lyncpin_protocol::csta::{ConnectionId, Service};
 use serde_json::{Value, json};
 use tempfile::TempDir;

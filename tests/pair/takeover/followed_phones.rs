@@ -1,8 +1,8 @@
 //! A phone that rings during a takeover is shown before the idle sessions have recovered.
 
 use futures_util::future::join_all;
+use lyncpin_lab::client::{FrontEnd, Phase, RccUser};
 use lyncpin_lab::pbx::{Occurrence, Request};
-use lyncpin_node::client::{FrontEnd, Phase, RccUser};
 use lyncpin_protocol::csta::Service;
 use serde_json::{Value, json};
 

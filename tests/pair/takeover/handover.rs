@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use lyncpin_lab::client::{Phase, RccUser};
 use lyncpin_lab::pbx::{DeviceRange, PbxLab, PbxOptions, Request};
-use lyncpin_node::client::{Phase, RccUser};
 
 use super::systems::{plant_account, plant_row};
 use super::{all_go_on, all_sign_in, identities};

@@ -3,8 +3,8 @@
 
 use std::path::Path;
 
+use lyncpin_lab::client::Phase;
 use lyncpin_lab::pbx::{DeviceRange, Did, Occurrence, PbxLab, Request};
-use lyncpin_node::client::Phase;
 use lyncpin_protocol::csta::{ConnectionId, LocalState, Service};
 
 use super::{all_sign_in, identities, talk};

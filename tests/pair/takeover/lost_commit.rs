@@ -7,11 +7,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use lyncpin_config::Config;
 use lyncpin_core::people::user_index::{Appearance, UserIndex};
 use lyncpin_http::feature::session_config::session_config;
+use lyncpin_lab::client::{FrontEnd, FrontEndOptions};
 use lyncpin_node::actor::flow;
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::node::links::Links;
 use lyncpin_node::actor::session::start;
-use lyncpin_node::client::{FrontEnd, FrontEndOptions};
 use lyncpin_node::clock::Clock;
 use lyncpin_node::store::{
     Command, CommitError, FencedStore, Member, MemoryStore, Pending, Record, Records, Reply, Watch,

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use lyncpin_lab::client::{FrontEnd, FrontEndOptions, Phase, RccUser, UserOptions};
 use lyncpin_lab::pbx::{Occurrence, Request};
 use lyncpin_lab::pbx_control::{PbxControl, set_habits};
-use lyncpin_node::client::{FrontEnd, FrontEndOptions, Phase, RccUser, UserOptions};
 use lyncpin_protocol::csta::Service;
 use serde_json::{Value, json};
 use tokio::time::sleep;

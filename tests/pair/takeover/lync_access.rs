@@ -1,6 +1,6 @@
 //! The user list changes while its people are signed in to Lync.
 
-use lyncpin_node::client::{RccUser, SignInError, Unanswered, UserOptions};
+use lyncpin_lab::client::{RccUser, SignInError, Unanswered, UserOptions};
 
 use crate::admin::restore::ctl;
 use crate::support::pair::{PATIENCE, Pair, account, run, until};

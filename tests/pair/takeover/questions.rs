@@ -4,8 +4,8 @@
 use std::cell::Cell;
 use std::rc::Rc;
 
+use lyncpin_lab::client::{Reply, Unanswered};
 use lyncpin_lab::pbx::Request;
-use lyncpin_node::client::{Reply, Unanswered};
 use lyncpin_protocol::csta::Outcome;
 use tokio::task::JoinHandle;
 

@@ -2,9 +2,9 @@
 
 use std::net::SocketAddr;
 
+use lyncpin_lab::client::{FrontEnd, FrontEndOptions, RccUser};
 use lyncpin_lab::pbx::Request;
 use lyncpin_lab::process::free_address;
-use lyncpin_node::client::{FrontEnd, FrontEndOptions, RccUser};
 use serde_json::{Value, json};
 use tokio::net::TcpListener;
 

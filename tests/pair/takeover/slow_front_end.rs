@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use futures_util::future::join_all;
-use lyncpin_node::client::{FrontEnd, FrontEndOptions, RccUser, UserOptions};
+use lyncpin_lab::client::{FrontEnd, FrontEndOptions, RccUser, UserOptions};
 use lyncpin_protocol::csta::Service;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpSocket;

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::os::unix::net::UnixDatagram;
 
 use futures_util::future::join_all;
+use lyncpin_lab::client::{FrontEnd, Phase, RccUser};
 use lyncpin_lab::pbx::{Occurrence, Request, limit_requests};
-use lyncpin_node::client::{FrontEnd, Phase, RccUser};
 use lyncpin_protocol::csta::Service;
 use serde_json::{Value, json};
 

@@ -4,8 +4,8 @@ use std::rc::Rc;
 
 use futures_util::FutureExt;
 use futures_util::future::LocalBoxFuture;
+use lyncpin_lab::client::{Phase, RccUser, Reply, SignInError, Unanswered};
 use lyncpin_lab::pbx::{Did, Entry, Occurrence, Request};
-use lyncpin_node::client::{Phase, RccUser, Reply, SignInError, Unanswered};
 use lyncpin_protocol::csta::Service;
 use lyncpin_protocol::sip::Message;
 

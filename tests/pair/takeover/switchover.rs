@@ -6,8 +6,8 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use lyncpin_lab::client::{FrontEnd, FrontEndOptions, RccUser, UserOptions};
 use lyncpin_lab::pbx::{Entry, Occurrence, Request};
-use lyncpin_node::client::{FrontEnd, FrontEndOptions, RccUser, UserOptions};
 use lyncpin_protocol::csta::Service;
 use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;

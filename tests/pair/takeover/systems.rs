@@ -3,8 +3,8 @@
 
 use std::fs;
 
+use lyncpin_lab::client::{Phase, RccUser, UserOptions};
 use lyncpin_lab::pbx::{CallSeen, DeviceRange, PbxLab, PbxOptions, Reply, Request};
-use lyncpin_node::client::{Phase, RccUser, UserOptions};
 use lyncpin_protocol::csta::LocalState;
 use tempfile::TempDir;
 

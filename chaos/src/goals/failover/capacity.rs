@@ -13,11 +13,11 @@ use clap::{Args, ValueEnum};
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use lyncpin_lab::accounts::phone_of;
+use lyncpin_lab::client::{Phase, RccUser, Unanswered};
 use lyncpin_lab::pair::WITNESS;
 use lyncpin_lab::pbx::Request;
 use lyncpin_lab::pbx::{limit_requests, stop_server};
 use lyncpin_lab::process::Process;
-use lyncpin_node::client::{Phase, RccUser, Unanswered};
 use tokio::time::{interval, sleep, sleep_until, timeout};
 
 use super::requests::Requests;

@@ -8,10 +8,10 @@ use futures_util::future::try_join_all;
 use futures_util::stream::{self, FuturesUnordered};
 use futures_util::{StreamExt, TryStreamExt};
 use lyncpin_lab::accounts::phone_of;
+use lyncpin_lab::client::{Phase, RccUser};
 use lyncpin_lab::pbx::{PbxLab, Request};
 use lyncpin_lab::process::Process;
 use lyncpin_lab::random::Rng;
-use lyncpin_node::client::{Phase, RccUser};
 use tokio::time::{interval, sleep, timeout};
 
 use super::page::Page;

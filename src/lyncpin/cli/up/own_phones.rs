@@ -9,9 +9,9 @@ use std::process::{Command, ExitCode};
 
 use clap::Args;
 use lyncpin_config::CtiAddress;
+use lyncpin_lab::client::UserOptions;
 use lyncpin_lab::pair::{Addresses, Pair};
 use lyncpin_lab::process::free_address;
-use lyncpin_node::client::UserOptions;
 
 use super::screen::Screen;
 use super::site::{addresses, configure_with};

@@ -4,7 +4,7 @@ use std::io::{self, BufRead, Write};
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use lyncpin_node::client::{Call, CallView, FrontEnd, FrontEndOptions, Phase, RccUser, Reply, Unanswered};
+use lyncpin_lab::client::{Call, CallView, FrontEnd, FrontEndOptions, Phase, RccUser, Reply, Unanswered};
 use lyncpin_node::runtime::spawn_task;
 use lyncpin_protocol::csta::Failure;
 use tokio::sync::mpsc;

@@ -26,7 +26,7 @@ use tokio::time::{Sleep, sleep, timeout};
 use tracing::warn;
 
 use self::queue::Throttle;
-pub use self::queue::{Outgoing, WAITING_BYTES_MAX};
+pub use self::queue::{Backlog, Outgoing, WAITING_BYTES_MAX};
 use super::poll_read_with;
 use super::refused::is_log_due;
 use crate::clock::now_ms;
@@ -151,7 +151,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Flow<S> {
     }
 
     /// The flow waits for a frozen peer as long as the connection is open.
-    pub(crate) fn without_timeouts(self) -> Self {
+    pub fn without_timeouts(self) -> Self {
         Self { has_timeouts: false, ..self }
     }
 
@@ -166,7 +166,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Flow<S> {
         closed
     }
 
-    pub(crate) async fn shut_down(&mut self) {
+    pub async fn shut_down(&mut self) {
         // Err: the peer is gone.
         let _ = timeout(Duration::from_secs(1), poll_fn(|cx| Pin::new(&mut self.stream).poll_shutdown(cx))).await;
     }

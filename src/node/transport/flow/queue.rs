@@ -40,7 +40,7 @@ pub struct Outgoing {
 
 /// The state of one flow's queue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Backlog {
+pub struct Backlog {
     pub bytes: usize,
     /// Final responses that were ever queued.
     pub answers: u64,
@@ -120,7 +120,7 @@ impl Outgoing {
         self.lock().is_cut
     }
 
-    pub(crate) fn backlog(&self) -> Backlog {
+    pub fn backlog(&self) -> Backlog {
         let Queue { bytes, answers, .. } = *self.lock();
         let has_reserve = bytes < RESERVE_BYTES_MAX && self.all_bytes.load(Ordering::Relaxed) < ALL_BYTES_MAX / 2;
         Backlog { bytes, answers, has_reserve }

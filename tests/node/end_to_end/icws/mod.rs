@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use lyncpin::gateway::{Gateway, Options, block_on};
 use lyncpin_config::check;
+use lyncpin_lab::client::{CallView, Phase, RccUser};
 use lyncpin_lab::pbx::{DeviceRange, Did, Occurrence, PbxLab, Reply, Request};
-use lyncpin_node::client::{CallView, Phase, RccUser};
 use lyncpin_protocol::csta::{ConnectionId, Failure, LocalState, Outcome, Service};
 
 use super::rig::{PATIENCE, account, is_clean, one_call, talk};

@@ -8,12 +8,11 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use lyncpin_cluster::backoff::Backoff;
+use lyncpin_node::transport::flow::{Closed, Event, Flow, FlowOptions, Outgoing};
 use lyncpin_protocol::sip::Message;
 use lyncpin_protocol::sip::stream::Limits;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::mpsc;
-
-use crate::transport::flow::{Closed, Event, Flow, FlowOptions, Outgoing};
 
 /// If more bytes than this are unsent, the flow takes nothing from its queue, so requesters wait for a slow peer.
 const UNSENT_BYTES_MAX: usize = 256 * 1024;

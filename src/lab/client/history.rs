@@ -4,13 +4,13 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use lyncpin_node::clock::since_epoch;
 use parking_lot::Mutex;
 use serde::Serialize;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
 use super::Violation;
-use crate::clock::since_epoch;
 
 /// One line of a history.
 #[derive(Clone, Debug, PartialEq, Serialize)]

@@ -7,6 +7,7 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use bytes::Bytes;
+use lyncpin_node::runtime::spawn_task;
 use lyncpin_protocol::sip::Message;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::io::{AsyncRead, AsyncWrite};
@@ -21,7 +22,6 @@ use super::history::{Entry, EntryKind, Origin};
 use super::options::{Direction, FrontEndOptions, Spread};
 use super::user::UserState;
 use super::{RccUser, UserOptions};
-use crate::runtime::spawn_task;
 
 /// A Lync front end opens at most this many connections to one server (`OutgoingTlsCount`).
 pub const FLOWS_MAX: usize = 4;

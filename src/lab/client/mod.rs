@@ -1,5 +1,4 @@
-//! A client for Remote Call Control over SIP: that of the phone page, and for tests, the lab and chaos, where it is as
-//! strict as a real one.
+//! A simulated Lync client for Remote Call Control over SIP, as strict as a real one.
 //!
 //! [`FrontEnd`] has the connections, [`RccUser`] is one signed-in line, and [`CallView`] is its view of the
 //! calls. Each fault of a gateway becomes a [`Violation`]. A user has no task of its own: the connection's
@@ -9,7 +8,7 @@ mod call_view;
 mod core;
 mod dialog;
 #[cfg(test)]
-mod fake;
+pub(crate) mod fake;
 mod flow;
 mod front_end;
 mod history;
