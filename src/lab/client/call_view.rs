@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use lyncpin_core::call_records::call_journal::is_answered_elsewhere;
 use lyncpin_core::numbers::device::is_address;
 use lyncpin_protocol::csta::{
     ConnectionId, ConnectionListItem, DeviceRef, Event, EventBody, FORWARDING_TYPES, LocalState, Service,
@@ -14,10 +13,6 @@ use serde::Serialize;
 const ENDED_MAX: usize = 16;
 /// Event names kept for each call, oldest dropped first.
 const EVENTS_MAX: usize = 32;
-/// The types of each kind of forwarding: for all callers, for external ones, and for internal ones.
-const IMMEDIATE: [&str; 3] = ["forwardImmediate", "forwardImmExt", "forwardImmInt"];
-const BUSY: [&str; 3] = ["forwardBusy", "forwardBusyExt", "forwardBusyInt"];
-const NO_ANSWER: [&str; 3] = ["forwardNoAns", "forwardNoAnsExt", "forwardNoAnsInt"];
 
 /// The calls of one monitored line, and its features.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -27,23 +22,12 @@ pub struct CallView {
     ended: VecDeque<Box<str>>,
     /// The last call that has rung here, unless it was answered here. A bridged appearance can still join it.
     unanswered: Option<Box<str>>,
-    missed: VecDeque<Missed>,
     /// The forwardings that are on, with their destinations, by their type in [`FORWARDING_TYPES`].
     pub forwardings: BTreeMap<&'static str, Option<String>>,
-    /// The last outgoing call that has failed, as it was then.
-    pub last_failed: Option<Box<Call>>,
     pub do_not_disturb: bool,
-    pub message_waiting: bool,
     pub is_in_service: bool,
     /// False once the switching function stopped the monitor itself, or the gateway ended the dialog.
     pub is_monitored: bool,
-}
-
-/// An incoming call that ended while it rang.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Missed {
-    pub id: Box<str>,
-    pub calling: DeviceRef,
 }
 
 /// One call as the line sees it.
@@ -120,11 +104,8 @@ impl CallView {
             calls: Vec::new(),
             ended: VecDeque::new(),
             unanswered: None,
-            missed: VecDeque::new(),
             forwardings: BTreeMap::new(),
-            last_failed: None,
             do_not_disturb: false,
-            message_waiting: false,
             is_in_service: true,
             is_monitored: true,
         }
@@ -151,12 +132,6 @@ impl CallView {
         self.ended.iter().any(|e| **e == *id)
     }
 
-    /// The newest incoming calls that ended while they rang, oldest first.
-    #[cfg(test)]
-    pub(crate) fn missed(&self) -> impl Iterator<Item = &Missed> {
-        self.missed.iter()
-    }
-
     pub(super) fn set_forwarding(&mut self, kind: &str, is_on: bool, to: Option<&str>) {
         let Some(kind) = FORWARDING_TYPES.iter().copied().find(|known| *known == kind) else { return };
         if is_on {
@@ -164,16 +139,6 @@ impl CallView {
         } else {
             self.forwardings.remove(kind);
         }
-    }
-
-    /// Where calls go always, if the phone is busy, and if it is not answered.
-    pub fn forwarded_to(&self) -> [Option<String>; 3] {
-        [IMMEDIATE, BUSY, NO_ANSWER].map(|types| types.iter().find_map(|kind| self.forwardings.get(kind)?.clone()))
-    }
-
-    /// The types of immediate forwarding that are on.
-    pub(super) fn immediate_forwardings(&self) -> Vec<&'static str> {
-        IMMEDIATE.into_iter().filter(|kind| self.forwardings.contains_key(kind)).collect()
     }
 
     /// Applies one event. The same view and event always give the same view and surprises.
@@ -188,10 +153,6 @@ impl CallView {
             }
             EventBody::DoNotDisturb { on, .. } => {
                 self.do_not_disturb = *on;
-                return unexpected;
-            }
-            EventBody::MessageWaiting { on, .. } => {
-                self.message_waiting = *on;
                 return unexpected;
             }
             EventBody::BackInService { .. } => {
@@ -243,7 +204,6 @@ impl CallView {
         let call = &mut self.calls[at];
         call.check(body, is_local, unexpected);
         call.note(body);
-        let rang = call.phase() == Phase::Alerting && !call.is_outgoing;
         let mut local = reported;
         match body {
             EventBody::ServiceInitiated { .. } => {
@@ -305,9 +265,6 @@ impl CallView {
                 if !is_local {
                     call.set_party(&connection.device, LocalState::Fail);
                 }
-                if call.is_outgoing || calling.as_device() == Some(&*line) {
-                    self.last_failed = Some(Box::new(call.clone()));
-                }
             }
             EventBody::Queued { calling, called, .. } => {
                 call.name(calling, called);
@@ -324,9 +281,6 @@ impl CallView {
         }
         if call.local == LocalState::Null {
             let call = self.calls.remove(at);
-            if rang && !body.cause().is_some_and(is_answered_elsewhere) {
-                push(&mut self.missed, Missed { id: call.id.as_str().into(), calling: call.calling });
-            }
             self.remember(call.id);
         }
     }
@@ -444,15 +398,11 @@ impl CallView {
     }
 
     fn remember(&mut self, id: String) {
-        push(&mut self.ended, id.into());
+        if self.ended.len() >= ENDED_MAX {
+            self.ended.pop_front();
+        }
+        self.ended.push_back(id.into());
     }
-}
-
-fn push<T>(ended: &mut VecDeque<T>, one: T) {
-    if ended.len() >= ENDED_MAX {
-        ended.pop_front();
-    }
-    ended.push_back(one);
 }
 
 impl Call {

@@ -401,7 +401,6 @@ impl Core {
             (Outcome::SetForwarding, Service::SetForwarding { forwarding_type, activate, to, .. }) => {
                 self.view.set_forwarding(forwarding_type, *activate, to.as_deref());
             }
-            (Outcome::GetMessageWaitingIndicator { on: Some(on) }, _) => self.view.message_waiting = *on,
             (Outcome::MakeCall { calling: call }, Service::MakeCall { called: number, .. })
             | (Outcome::ConsultationCall { initiated: call }, Service::ConsultationCall { consulted: number, .. }) => {
                 if call.device != self.options.line {
@@ -424,9 +423,5 @@ impl Core {
             _ => {}
         }
         Some(outcome)
-    }
-
-    pub fn number_dialled(&self, call: &str) -> Option<String> {
-        self.placed.iter().rfind(|placed| placed.call == call).map(|placed| placed.number.clone())
     }
 }

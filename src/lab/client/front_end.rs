@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 use std::io;
-use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
@@ -61,7 +61,6 @@ pub(super) struct Shared {
     branches: AtomicU64,
     branch_salt: String,
     strays: AtomicU64,
-    accepts_stray_events: AtomicBool,
     malformed: AtomicU64,
     lost: AtomicU64,
     /// Why the last connection failed or ended.
@@ -91,7 +90,6 @@ impl FrontEnd {
             branch_salt: ids.hex(4),
             ids,
             strays: AtomicU64::new(0),
-            accepts_stray_events: AtomicBool::new(false),
             malformed: AtomicU64::new(0),
             lost: AtomicU64::new(0),
             last_error: Mutex::default(),
@@ -206,11 +204,6 @@ impl FrontEnd {
         self.shared.flows().iter().map(|f| f.id).collect()
     }
 
-    /// From now on, events of unknown dialogs are answered 200 and dropped. Keep-alives still get 481.
-    pub fn accept_stray_events(&self) {
-        self.shared.accepts_stray_events.store(true, Ordering::Relaxed);
-    }
-
     /// Number of messages that belonged to no user.
     pub fn strays(&self) -> u64 {
         self.shared.strays.load(Ordering::Relaxed)
@@ -267,6 +260,14 @@ async fn redial(shared: Weak<Shared>, addresses: Vec<String>, nth: usize) {
                 tokio::time::sleep(redial.refused()).await;
             }
         }
+    }
+}
+
+fn answer_stray(message: &Message) -> Option<Message> {
+    match message.method()? {
+        "ACK" | "BENOTIFY" => None,
+        "OPTIONS" => Some(dialog::answer(message, 200, "OK", "RTC/5.0")),
+        _ => Some(dialog::answer(message, 481, "Call Leg/Transaction Does Not Exist", "RTC/5.0")),
     }
 }
 
@@ -382,7 +383,7 @@ impl Shared {
         let state = message.headers.call_id().ok().and_then(|id| self.users().get(id).and_then(Weak::upgrade));
         let Some(state) = state else {
             self.strays.fetch_add(1, Ordering::Relaxed);
-            let messages: Vec<Message> = self.answer_stray(&message).into_iter().collect();
+            let messages: Vec<Message> = answer_stray(&message).into_iter().collect();
             messages.iter().for_each(|m| self.tap(Direction::Out, flow, m));
             return Replies { messages, opens_queue: false };
         };
@@ -398,16 +399,6 @@ impl Shared {
         }
         replies.iter().for_each(|m| self.tap(Direction::Out, flow, m));
         Replies { messages: replies, opens_queue: false }
-    }
-
-    fn answer_stray(&self, message: &Message) -> Option<Message> {
-        let is_accepted_event = !message.body.is_empty() && self.accepts_stray_events.load(Ordering::Relaxed);
-        match message.method()? {
-            "ACK" | "BENOTIFY" => None,
-            "INFO" if is_accepted_event => Some(dialog::answer(message, 200, "OK", "RTC/5.0")),
-            "OPTIONS" => Some(dialog::answer(message, 200, "OK", "RTC/5.0")),
-            _ => Some(dialog::answer(message, 481, "Call Leg/Transaction Does Not Exist", "RTC/5.0")),
-        }
     }
 
     fn set_trouble(&self, reason: String) {

@@ -20,7 +20,7 @@ mod tests;
 mod user;
 mod violation;
 
-pub use call_view::{Call, CallView, Missed, Party, Phase, UnexpectedEvent};
+pub use call_view::{Call, CallView, Party, Phase, UnexpectedEvent};
 pub use dialog::is_for_now;
 pub use flow::FlowEnd;
 pub use front_end::{ConnectError, FLOWS_MAX, FlowId, FrontEnd};

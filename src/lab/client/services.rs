@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use lyncpin_protocol::csta::{ConnectionId, FORWARDING_TYPES, Failure, Outcome, Service};
 
-use super::{CallView, RccUser, dialog};
+use super::{RccUser, dialog};
 
 type Answered = Result<Reply, Unanswered>;
 
@@ -108,24 +108,11 @@ impl RccUser {
         .await
     }
 
-    /// Sets `forwardImmediate`. `None` ends each immediate forwarding that is on, also one for only external or internal
-    /// callers. Returns the first refusal, or else the last reply.
+    /// Sets `forwardImmediate`, or ends it for `None`.
     pub async fn forward(&self, to: Option<&str>) -> Answered {
-        let mut types = if to.is_some() { Vec::new() } else { self.with_view(CallView::immediate_forwardings) };
-        let last = types.pop().unwrap_or(FORWARDING_TYPES[0]);
-        let mut refused = None;
-        for kind in types {
-            let reply = self.set_forwarding(kind, None).await?;
-            refused = refused.or((!reply.is_done()).then_some(reply));
-        }
-        let reply = self.set_forwarding(last, to).await?;
-        Ok(refused.unwrap_or(reply))
-    }
-
-    async fn set_forwarding(&self, kind: &str, to: Option<&str>) -> Answered {
         self.invoke(Service::SetForwarding {
             device: self.line(),
-            forwarding_type: kind.to_owned(),
+            forwarding_type: FORWARDING_TYPES[0].to_owned(),
             activate: to.is_some(),
             to: to.map(str::to_owned),
         })

@@ -277,11 +277,6 @@ impl RccUser {
         inspect(&self.state.core().view)
     }
 
-    /// The number with which this user has placed one of the last calls.
-    pub fn number_dialled(&self, call: &str) -> Option<String> {
-        self.state.core().number_dialled(call)
-    }
-
     /// The gateway's faults so far, oldest first, at most [`super::VIOLATIONS_MAX`].
     pub fn violations(&self) -> Vec<Violation> {
         self.state.core().violations.clone()

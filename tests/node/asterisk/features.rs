@@ -121,9 +121,8 @@ fn the_client_follows_the_feature_codes_and_switches_all_lamps_off() {
             ann.at_phone(&format!("dial {code}"));
             until_value(site.lab, &lamp(last_lamp), "BUSY").await;
         }
-        let forwarded = [Some(bob.line()), None, None];
-        let are_on =
-            ann.until(PATIENCE, |view| (view.do_not_disturb && view.forwarded_to() == forwarded).then_some(()));
+        let forwarded = [("forwardImmediate", Some(bob.line()))].into();
+        let are_on = ann.until(PATIENCE, |view| (view.do_not_disturb && view.forwardings == forwarded).then_some(()));
         are_on.await.expect("both events come");
         done(ann.forward(None).await);
         done(ann.set_do_not_disturb(false).await);

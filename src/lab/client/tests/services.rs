@@ -54,32 +54,6 @@ async fn services_are_asked_as_the_samples_show() {
 }
 
 #[tokio::test]
-async fn ending_a_forwarding_names_the_immediate_types_that_are_on() {
-    let rig = Rig::signed_in().await;
-    let set = |kind: &str, to: Option<&str>| Service::SetForwarding {
-        device: rig.user.line(),
-        forwarding_type: kind.to_owned(),
-        activate: to.is_some(),
-        to: to.map(str::to_owned),
-    };
-    let stop = async || {
-        let before = rig.gateway.received().len();
-        assert!(rig.user.forward(None).await.expect("answered").is_done());
-        let requests = rig.gateway.received().split_off(before);
-        Vec::from_iter(requests.iter().map(|(_, message)| decode(&message.body).expect("CSTA").payload))
-    };
-    for (kind, to) in [("forwardImmInt", "tel:1"), ("forwardImmExt", "tel:2"), ("forwardBusyExt", "tel:3")] {
-        rig.user.invoke(set(kind, Some(to))).await.expect("answered");
-    }
-    rig.user.invoke(set("forwardImmediate", None)).await.expect("answered");
-    assert_eq!(rig.user.view().forwarded_to(), [Some("tel:2".to_owned()), Some("tel:3".to_owned()), None]);
-
-    assert_eq!(stop().await, ["forwardImmExt", "forwardImmInt"].map(|kind| Payload::Service(set(kind, None))));
-    assert_eq!(rig.user.view().forwarded_to(), [None, Some("tel:3".to_owned()), None]);
-    assert_eq!(stop().await, [Payload::Service(set("forwardImmediate", None))]);
-}
-
-#[tokio::test]
 async fn a_refusal_by_the_switch_is_an_answer_and_definite() {
     let rig = Rig::signed_in().await;
     rig.gateway.script("AnswerCall", &["K04"]);

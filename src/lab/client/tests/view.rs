@@ -38,18 +38,6 @@ fn an_incoming_call_rings_talks_and_ends_with_the_far_end() {
 }
 
 #[test]
-fn a_call_that_ends_while_it_rings_is_missed_and_an_answered_one_is_not() {
-    let after = |samples: &[&str]| {
-        let mut view = view();
-        samples.iter().for_each(|sample| drop(view.apply(&sample_event(sample))));
-        assert!(view.calls().is_empty() && view.has_ended("4711"));
-        view.missed().map(|call| (call.id.to_string(), call.calling.clone())).collect::<Vec<_>>()
-    };
-    assert_eq!(after(&["C01", "C09"]), [("4711".to_owned(), DeviceRef::device(FAR))]);
-    assert_eq!(after(&["C01", "C05", "C07", "C09"]), []);
-}
-
-#[test]
 fn a_call_that_has_stopped_ringing_can_be_transferred_back_or_joined() {
     let mut transferred = sample_event("C01");
     let EventBody::Delivered { cause, .. } = &mut transferred.body else { panic!("C01 is Delivered") };
