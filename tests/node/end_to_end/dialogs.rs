@@ -114,7 +114,9 @@ fn an_event_whose_route_is_gone_is_sent_when_the_client_has_repaired_it() {
             rig.pbx_request(Request::Ring { device: "5101".into(), from: Some("+14165550199".into()) }).await;
             let session =
                 || rig.gateway.node().records.load::<Session>(&format!("session/{}", dialog.0.as_ref().unwrap()));
-            let is_held_back = || session().unwrap().is_some_and(|session| session.value.is_held_back());
+            let is_held_back = || {
+                session().unwrap().and_then(|session| session.value.client).is_some_and(|client| client.is_held_back())
+            };
             until("the event waits for the client", is_held_back).await;
             alice.answer_events(EventAnswer::Ok);
             alice.update_route(FrontEndOptions::front_end("fe02.contoso.com").record_route).await.unwrap();
