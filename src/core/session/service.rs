@@ -6,6 +6,7 @@
 use lyncpin_protocol::csta::{
     ConnectionId, FORWARDING_TYPES, Failure, Features, MonitorObject, Outcome, Payload, Service,
 };
+use lyncpin_protocol::id::WATCH_PREFIX;
 use lyncpin_protocol::sip::reason_of;
 
 use super::call::{CALLS_MAX, Calls};
@@ -327,9 +328,10 @@ impl Session {
         cx.config.numbers(&self.link).dialled(number).ok()
     }
 
-    /// Marks the call that this service begins, so that a snapshot finds it if the answer is lost.
+    /// Marks the call that this service begins, so that a snapshot finds it if the answer is lost. Asterisk makes the call's id of
+    /// it. With the prefix of a watch, that id would soon be too long, and the page and the journal would name the call differently.
     fn correlator_for(&self, request_id: RequestId) -> String {
-        hex(&format!("{}-{}", self.id, request_id.0))
+        hex(&format!("{}-{}", self.id.as_str().trim_start_matches(WATCH_PREFIX), request_id.0))
     }
 
     fn awaits_result(&self, request_id: RequestId) -> bool {
