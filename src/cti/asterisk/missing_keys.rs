@@ -23,26 +23,20 @@ use super::watch::query;
 /// Prefix of the ActionID of a list. The family follows it.
 pub const KEYS: &str = "keys";
 
-/// A family is listed after this many queries in vain within [`PERIOD_MS`]. For a list, Asterisk scans its database, as it
-/// does twice a minute for expired registrations.
-const MISSES_MAX: u32 = 32;
-/// A list is also used for this long. No event reports a change from Asterisk's console.
-const PERIOD_MS: u64 = 5_000;
+/// A family is listed when it has lacked the keys of this many phones within [`COUNTED_MS`]. A link reads that many even
+/// from a busy Asterisk. For a list, Asterisk scans its database, as it does twice a minute for expired registrations.
+const MISSES_MAX: usize = 16;
+const COUNTED_MS: u64 = 20_000;
+/// A list is used for this long at most. No event reports a change from Asterisk's console.
+const LISTED_MS: u64 = 60_000;
 /// `Getvar` cuts off a value at 1,023 bytes (`action_getvar` in `manager.c`).
 const LIST_BYTES_MAX: usize = 1_000;
 
 #[derive(Debug)]
 enum Family {
-    Counted {
-        misses: u32,
-        until: Timestamp,
-    },
+    Counted { misses: BTreeSet<String>, until: Timestamp },
     Requested,
-    /// `names`: the first part of each key, in lower case. Asterisk omits a name that differs from another only in case.
-    Listed {
-        names: BTreeSet<String>,
-        until: Timestamp,
-    },
+    Listed { names: BTreeSet<String>, until: Timestamp },
     TooLong,
 }
 
@@ -56,21 +50,20 @@ impl MissingKeys {
         let Some(Family::Listed { names, until }) = family_of(action).and_then(|family| self.0.get(family)) else {
             return false;
         };
-        let name = action.get("Key").split('/').next().unwrap_or_default();
-        now < *until && !names.contains(&name.to_ascii_lowercase())
+        now < *until && !names.contains(&name_in_list(action))
     }
 
     /// Counts an action whose answer was empty. Returns the request for a list, if that is due.
     pub fn count_miss(&mut self, action: &Action, now: Timestamp) -> Option<Output> {
         let name = family_of(action)?;
-        let uncounted = || Family::Counted { misses: 0, until: now.after_ms(PERIOD_MS) };
+        let uncounted = || Family::Counted { misses: BTreeSet::new(), until: now.after_ms(COUNTED_MS) };
         let family = self.0.entry(name.to_owned()).or_insert_with(uncounted);
         if matches!(family, Family::Counted { until, .. } | Family::Listed { until, .. } if *until <= now) {
             *family = uncounted();
         }
         let Family::Counted { misses, .. } = family else { return None };
-        *misses += 1;
-        if *misses < MISSES_MAX {
+        misses.insert(name_in_list(action));
+        if misses.len() < MISSES_MAX {
             return None;
         }
         *family = Family::Requested;
@@ -81,11 +74,11 @@ impl MissingKeys {
     pub fn listed(&mut self, name: &str, list: Option<&str>, now: Timestamp) {
         let Some(family) = self.0.get_mut(name) else { return };
         *family = match list {
-            None => Family::Counted { misses: 0, until: now },
+            None => Family::Counted { misses: BTreeSet::new(), until: now },
             Some(list) if list.len() > LIST_BYTES_MAX => Family::TooLong,
             Some(list) => {
                 let names = list.split(',').map(str::to_ascii_lowercase).collect();
-                Family::Listed { names, until: now.after_ms(PERIOD_MS) }
+                Family::Listed { names, until: now.after_ms(LISTED_MS) }
             }
         };
     }
@@ -94,6 +87,11 @@ impl MissingKeys {
     pub fn outdate(&mut self) {
         self.0.retain(|_, family| !matches!(family, Family::Listed { .. }));
     }
+}
+
+/// The first part of the key, in lower case. Asterisk omits a name that differs from the previous one only in case.
+fn name_in_list(action: &Action) -> String {
+    action.get("Key").split('/').next().unwrap_or_default().to_ascii_lowercase()
 }
 
 fn family_of(action: &Action) -> Option<&str> {

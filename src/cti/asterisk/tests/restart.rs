@@ -81,8 +81,8 @@ fn a_phone_costs_five_queries_at_most_and_one_for_each_setting_that_is_on() {
         let mut site = site(astdb, has_freepbx);
         site.database.extend(with_settings().iter().map(|phone| (format!("dnd/{phone}"), "1".into())));
         assert_eq!(follow_all(&mut site), with_settings());
-        // Each of six families is read in vain 32 times before it is listed.
-        let wanted = for_each_phone * PHONES.count() + 4 * with_settings().len() + 6 * 34;
+        // Before their six families are listed, 16 phones read up to nine keys in vain.
+        let wanted = for_each_phone * PHONES.count() + 4 * with_settings().len() + 16 * 9 + 6;
         assert!(site.actions.len() <= wanted, "{} actions, {:?}", site.actions.len(), site.driver.link.astdb);
         let lamp = site.receive("Event: MessageWaiting\nMailbox: 6999@device\nNew: 1\n\n");
         assert_eq!(lamp.len(), 1);
@@ -116,7 +116,7 @@ fn an_ordinary_day_lists_nothing() {
         site.request(1, &do_not_disturb(&phone.to_string()));
     }
     for phone in PHONES {
-        site.now = site.now.after_ms(200);
+        site.now = site.now.after_ms(1_500);
         routine(&mut site, &do_not_disturb(&phone.to_string()));
     }
     assert_eq!(lists(&site), [""; 0]);
@@ -145,7 +145,7 @@ fn a_list_hides_no_later_setting() {
             site.receive(&format!("Event: Newchannel\n{code}\nEvent: Hangup\n{code}Cause: 16\n\n"));
         },
         |site| drop(site.request(2, &Service::SetDoNotDisturb { device: "6000".into(), on: true })),
-        |site| site.now = site.now.after_ms(5_000),
+        |site| site.now = site.now.after_ms(60_000),
         |site| drop(site.log_in()),
     ];
     for (at, sign) in signs.into_iter().enumerate() {
