@@ -34,7 +34,7 @@ const SECOND_CHOICE_MS: u64 = 2_000;
 const USERS_EVERY_MS: u64 = 1_000;
 
 /// The phones whose calls the settings let a node follow.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub struct Scope {
     /// Empty: no phone is watched.
     systems: Vec<Option<String>>,
@@ -111,11 +111,7 @@ impl WatchScheduler {
         rounds.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
             tokio::select! {
-                changed = changes.next() => match changed {
-                    Some(Changed::Put(key) | Changed::Deleted(key)) => scheduler.read(&key),
-                    Some(Changed::All) => scheduler = scheduler.run_blocking(Self::read_sessions).await,
-                    None => return,
-                },
+                biased;
                 _ = rounds.tick() => {
                     if scheduler.are_users_outdated() {
                         scheduler = scheduler.run_blocking(Self::read_users).await;
@@ -125,6 +121,11 @@ impl WatchScheduler {
                     }
                     rounds.reset();
                 }
+                changed = changes.next() => match changed {
+                    Some(Changed::Put(key) | Changed::Deleted(key)) => scheduler.read(&key),
+                    Some(Changed::All) => scheduler = scheduler.run_blocking(Self::read_sessions).await,
+                    None => return,
+                },
             }
         }
     }
