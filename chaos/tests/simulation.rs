@@ -44,6 +44,24 @@ fn a_planted_bug_is_seen() {
 }
 
 #[test]
+fn commands_of_pages_outlast_their_nodes() {
+    let outcome = run_seed(1, Profile::Pages, true);
+    assert_eq!(outcome.violations, Vec::new());
+    assert_eq!(outcome.print, run_seed(1, Profile::Pages, false).print);
+    assert!(outcome.did.page_commands > 0 && outcome.did.takeovers > 0, "{:?}", outcome.did);
+}
+
+#[cfg(feature = "mutants")]
+#[test]
+fn a_planted_double_dial_of_a_page_is_seen() {
+    lyncpin_cluster::mutant::plant(Some(lyncpin_cluster::mutant::Mutant::CommandIdForgotten));
+    let outcome = run_seed(1, Profile::Pages, false);
+    lyncpin_cluster::mutant::plant(None);
+    let is_double_dial = |it: &Violation| it.invariant == "I2" && it.description.contains("dialled 2 times");
+    assert!(outcome.violations.iter().any(is_double_dial), "{:?}", outcome.violations);
+}
+
+#[test]
 fn calls_of_the_trunk_outlast_their_nodes() {
     let outcome = run_seed(2, Profile::Trunk, false);
     assert_eq!(outcome.violations, Vec::new());

@@ -1,5 +1,5 @@
 //! I2: a service that makes a call is done once if answered ok, never if refused, and at most once if
-//! the outcome is unknown.
+//! the outcome is unknown. The same holds for every command of a simulated page, and for the result of each of its copies.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -35,12 +35,19 @@ fn requests(history: &History) -> Vec<(&str, u64, usize)> {
     sent
 }
 
-/// Each operation dials a unique number, which identifies it in the PBX's record.
+/// Each operation dials a unique number, which identifies it in the PBX's record. Other commands of a page have a mark.
 pub fn check(history: &History) -> Checked {
-    let mut made: BTreeMap<&str, Vec<u64>> = BTreeMap::new();
+    let clicked = history.deadlines();
+    let mut made: BTreeMap<String, Vec<u64>> = BTreeMap::new();
+    let mut breaches = Vec::new();
     for (at_us, request) in history.pbx_requests() {
-        if let Some(number) = request.number.as_deref().filter(|_| request.was_done) {
-            made.entry(number).or_default().push(at_us);
+        let is_unique = |mark: &String| request.number.is_some() || clicked.contains_key(mark.as_str());
+        let Some(mark) = request.mark().filter(is_unique) else { continue };
+        if request.was_done {
+            made.entry(mark).or_default().push(at_us);
+        } else if made.contains_key(&mark) && clicked.contains_key(mark.as_str()) {
+            // The PBX refuses to hold or clear a call twice, which would hide the second copy.
+            breaches.push(Breach::at(at_us, format!("{mark} was sent again after it was carried out")));
         }
     }
     let requests = requests(history);
@@ -49,33 +56,33 @@ pub fn check(history: &History) -> Checked {
         let sent = requests.iter().rev().find(|(own, last_us, _)| *own == user && *last_us <= at_us);
         sent.is_some_and(|(_, _, flows)| *flows > 1)
     };
-    let (mut observed, mut breaches) = (0, Vec::new());
-    let mut wanted = BTreeMap::new();
+    let mut observed = 0;
+    let mut wanted = BTreeSet::new();
     for (at_us, operation) in history.operations() {
-        let Some(number) = operation.number.as_deref() else { continue };
+        let is_unique = |mark: &String| operation.number.is_some() || clicked.contains_key(mark.as_str());
+        let Some(mark) = operation.mark().filter(is_unique) else { continue };
         observed += 1;
-        wanted.insert(number, ());
-        let times = made.get(number).map_or(0, Vec::len);
-        let (user, op) = (&operation.user, &operation.op);
+        let times = made.get(&mark).map_or(0, Vec::len);
+        let user = &operation.user;
+        let command = if operation.number.is_some() { format!("{} {mark}", operation.op) } else { mark.clone() };
+        wanted.insert(mark);
         match (&operation.result, times) {
             (Done::Ok, 0) => {
-                breaches
-                    .push(Breach::at(at_us, format!("{op} {number} of user {user} was answered ok and never made")));
+                breaches.push(Breach::at(at_us, format!("{command} of user {user} was answered ok and never made")));
             }
             (Done::Failed(status, _), 1) if LATER.contains(status) && was_repeated(user, at_us) => {}
             (Done::Failed(_, reason), 1..) => {
-                breaches
-                    .push(Breach::at(at_us, format!("{op} {number} of user {user} was refused ({reason}) and made")));
+                breaches.push(Breach::at(at_us, format!("{command} of user {user} was refused ({reason}) and made")));
             }
             _ => {}
         }
     }
-    for (number, at_us) in &made {
+    for (mark, at_us) in &made {
         if let [_, second, ..] = at_us.as_slice() {
-            breaches.push(Breach::at(*second, format!("{number} was dialled {} times", at_us.len())));
+            breaches.push(Breach::at(*second, format!("{mark} was dialled {} times", at_us.len())));
         }
-        if !wanted.contains_key(number) {
-            breaches.push(Breach::at(at_us[0], format!("{number} was dialled without a request")));
+        if !wanted.contains(mark) {
+            breaches.push(Breach::at(at_us[0], format!("{mark} was dialled without a request")));
         }
     }
     (observed, breaches)
@@ -97,6 +104,21 @@ mod tests {
             .pbx_dials(1, "10001", "+1903")
             .dialled("10001", "+1903", Done::Unknown("no answer".to_owned()));
         holds(check, &good);
+    }
+
+    #[test]
+    fn each_answer_to_a_command_of_a_page_must_be_true() {
+        let clicked = || Golden::default().clicks_hold("c1");
+        let held = || clicked().pbx_holds("c1", true).hold_answered("c1", Done::Ok);
+        let late = || Done::Failed(1, "Late".to_owned());
+        holds(check, &held().hold_answered("c1", Done::Ok).hold_answered("c1", Done::Unknown(String::new())));
+        holds(check, &clicked().pbx_holds("c1", false).hold_answered("c1", late()));
+        // Users of Lync hold a call many times.
+        holds(check, &held().pbx_holds("c2", true).pbx_holds("c2", true));
+        broken(check, &held().hold_answered("c1", late()), "HoldCall of call c1 of user 20001 was refused (Late)");
+        broken(check, &held().pbx_holds("c1", true), "2 times");
+        broken(check, &held().pbx_holds("c1", false), "was sent again");
+        broken(check, &clicked().pbx_holds("c2", true).hold_answered("c1", Done::Ok), "never made");
     }
 
     #[test]

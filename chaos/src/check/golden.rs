@@ -1,10 +1,12 @@
 //! Builds small histories for the tests of the checks, one entry at a time. Each entry takes 2 ms.
 
+use lyncpin_protocol::csta::{ConnectionId, Service};
+
 use super::Checked;
 use crate::fault::Kind;
 use crate::history::{
-    By, Difference, Done, Entry, EntryKind, FaultChange, History, Message, OPERATOR, Operation, PbxRequest, Phase, Run,
-    StoreOp, StoreResult,
+    By, Difference, Done, Entry, EntryKind, FaultChange, History, Message, OPERATOR, Operation, PageSeen, PbxRequest,
+    Phase, Run, StoreOp, StoreResult,
 };
 
 #[derive(Clone, Default)]
@@ -143,6 +145,7 @@ impl Golden {
             session: None,
             service: "MakeCall".to_owned(),
             number: Some(number.to_owned()),
+            call: None,
             was_done: true,
         }))
     }
@@ -161,8 +164,26 @@ impl Golden {
             session,
             service,
             number: None,
+            call: None,
             was_done: true,
         }))
+    }
+
+    /// A person at the page clicks on "hold", with a deadline of one second.
+    pub fn clicks_hold(self, call: &str) -> Self {
+        let (mark, deadline_us) = (format!("HoldCall of call {call}"), self.now_us + 1_000_000);
+        self.add(EntryKind::Page(PageSeen::Clicked { mark, deadline_us }))
+    }
+
+    /// One copy of that command is answered.
+    pub fn hold_answered(self, call: &str, result: Done) -> Self {
+        let (user, op, call) = ("20001".to_owned(), "HoldCall".to_owned(), Some(call.to_owned()));
+        self.add(EntryKind::Operation(Operation { user, op, number: None, call, cseq: 0, start_us: 0, result }))
+    }
+
+    pub fn pbx_holds(self, call: &str, was_done: bool) -> Self {
+        let service = Service::HoldCall { call: ConnectionId::new(call, "20001") };
+        self.add(EntryKind::PbxRequest(PbxRequest::of(1, 1, &service, was_done)))
     }
 
     pub fn looked(self, actor: (u32, u32), user: &str) -> Self {
@@ -186,6 +207,7 @@ impl Golden {
             session: None,
             service,
             number: None,
+            call: None,
             was_done: true,
         }))
     }

@@ -94,7 +94,7 @@ const CHECKS: &[Check] = &[
     ("I24", "a node that is alone continues no replicated dialog", alone::no_dialog_continues),
     ("I25", "a node that is alone changes no replicated record", alone::no_record_changes),
     ("I26", "when the quorum is back, each client has exactly one session", alone::each_has_one_session),
-    ("I27", "the phone page has one session, leaves a lost node within 5 s, dials nothing after 10 s", page::check),
+    ("I27", "the phone page has one session, leaves a lost node within 5 s, sends no command late", page::check),
     ("I28", "a watched call is listed once, ends at the receiver under one id, is cleared in Teams", watched::check),
     ("I29", "no outage of 20 s is \"All is well\", and a promised loss of a machine is survived", verdict::check),
     ("I30", "a call in which nothing has changed causes no event, whatever node or link fails", unchanged::check),

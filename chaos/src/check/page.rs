@@ -1,4 +1,4 @@
-//! I27: the phone page has one session for each person, leaves a lost node in time, and dials nothing late.
+//! I27: the phone page has one session for each person, leaves a lost node in time, and sends no command late.
 
 use std::collections::BTreeMap;
 
@@ -10,6 +10,8 @@ use crate::history::{EntryKind, History, PAGE_CALL, PageSeen};
 pub const OBSERVED_MIN: usize = 50;
 const UNSERVED_US_MAX: u64 = 5_000_000;
 const DIALLED_WITHIN_US: u64 = 10_000_000;
+/// A deadline is in the pair's time, which has whole milliseconds and differs a little between the nodes.
+const CLOCKS_US: u64 = 10_000;
 /// A new session replaces the old one within this time.
 const REPLACED_WITHIN_US: u64 = 1_000_000;
 
@@ -17,6 +19,7 @@ pub fn check(history: &History) -> Checked {
     let (mut observed, mut breaches) = (0, Vec::new());
     let calls = history.operations().filter(|(_, operation)| operation.op == PAGE_CALL);
     let clicked: BTreeMap<_, _> = calls.filter_map(|(_, call)| Some((call.number.as_ref()?, call.start_us))).collect();
+    let deadlines = history.deadlines();
     let faults = history.faults();
     // A node needs longer to serve alone, and to rejoin afterwards.
     let unserved_us_max = |from_us: u64, to_us: u64| {
@@ -44,6 +47,14 @@ pub fn check(history: &History) -> Checked {
             EntryKind::Page(PageSeen::Sessions { user, count }) => {
                 if ran_us(*doubled.entry(user).or_insert(entry.at_us)) > REPLACED_WITHIN_US {
                     breach(format!("user {user} has {count} sessions"));
+                }
+            }
+            EntryKind::PbxRequest(request)
+                if let Some(mark) = request.mark()
+                    && let Some(deadline_us) = deadlines.get(mark.as_str()) =>
+            {
+                if entry.at_us > deadline_us + CLOCKS_US {
+                    breach(format!("{mark} was sent {} ms after its deadline", (entry.at_us - deadline_us) / 1000));
                 }
             }
             EntryKind::PbxRequest(request) => {
@@ -99,5 +110,12 @@ mod tests {
         };
         holds(check, &dialled_after(8_000));
         broken(check, &dialled_after(11_000), "after the click");
+    }
+
+    #[test]
+    fn a_command_that_is_sent_after_its_own_deadline_is_seen_even_if_the_pbx_refuses_it() {
+        let sent_after = |ms| Golden::default().clicks_hold("c1").wait_ms(ms).pbx_holds("c1", false);
+        holds(check, &sent_after(990));
+        broken(check, &sent_after(1_096), "HoldCall of call c1 was sent 100 ms after its deadline");
     }
 }

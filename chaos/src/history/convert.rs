@@ -77,10 +77,18 @@ impl PbxRequest {
             Service::MakeCall { called, .. } => own_number(called),
             Service::ConsultationCall { consulted, .. } => own_number(consulted),
             Service::SingleStepTransferCall { to, .. } | Service::DeflectCall { to, .. } => own_number(to),
+            Service::GenerateDigits { characters, .. } => own_number(characters),
+            _ => None,
+        };
+        let call = match service {
+            Service::AnswerCall { call }
+            | Service::HoldCall { call }
+            | Service::RetrieveCall { call }
+            | Service::ClearConnection { connection: call, .. } => Some(call.call.clone()),
             _ => None,
         };
         let user = device(service).map(device_of).filter(|user| !user.is_empty());
-        Self { node, incarnation, user, session: None, service: service.name().to_owned(), number, was_done }
+        Self { node, incarnation, user, session: None, service: service.name().to_owned(), number, call, was_done }
     }
 }
 

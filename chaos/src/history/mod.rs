@@ -329,6 +329,9 @@ pub struct PbxRequest {
     pub service: String,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub number: Option<String>,
+    /// The call that the service answers, holds, retrieves or clears.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub call: Option<String>,
     /// Whether the PBX carried it out.
     pub was_done: bool,
 }

@@ -258,6 +258,7 @@ impl BranchOffice {
                     session: None,
                     service: "INVITE".to_owned(),
                     number: Some(number.trim_start_matches('+').to_owned()),
+                    call: None,
                     was_done: true,
                 }));
             }

@@ -100,12 +100,12 @@ pub(crate) fn sim(args: &SimArgs) -> anyhow::Result<()> {
             }
             println!("    chaos story {} --profile {}", outcome.seed, args.profile.name());
         }
-        let Did { records, written, answered, unknown, calls, takeovers, trunk_uses } = did;
+        let Did { records, written, answered, unknown, calls, takeovers, trunk_uses, page_commands } = did;
         let steps: u64 = outcomes.iter().map(|outcome| outcome.checked_steps).sum();
         println!(
             "{} seeds in {took:.1} s ({:.0} a minute), {records} operations on records, {written} writes acknowledged, \
              {answered} requests of users answered, {unknown} unknown, {calls} calls, {takeovers} sessions taken over, {trunk_uses} uses of trunk calls, \
-             {steps} steps of sessions and links checked, converged after {p99} ms (p99), {} run twice",
+             {page_commands} commands of pages, {steps} steps of sessions and links checked, converged after {p99} ms (p99), {} run twice",
             outcomes.len(),
             outcomes.len() as f64 / took * 60.0,
             again.len()

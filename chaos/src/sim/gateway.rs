@@ -3,6 +3,7 @@
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::io;
+use std::ops::RangeInclusive;
 use std::rc::{Rc, Weak};
 use std::sync::Arc;
 use std::time::Duration;
@@ -33,13 +34,15 @@ use super::pbx::{Origin, Pbx, Route};
 use super::plan::{DATA, Plan};
 use super::trunk::Trunks;
 use super::users::Hub;
-use super::{alone, link};
+use super::{alone, link, pages};
 
 /// The data nodes of one run.
 pub struct Gateways {
     session_config: Arc<SessionConfig>,
     /// One for each server of the PBX, in their order.
     links: Vec<Cti>,
+    /// The numbers of the people at the phone page.
+    pages: RangeInclusive<u64>,
     pub clocks: Rc<Clocks>,
     net: Net,
     pbx: Pbx,
@@ -57,6 +60,7 @@ impl Gateways {
         Self {
             links: plan.servers().iter().map(|server| link::config(plan, *server, config.request_timeout_ms)).collect(),
             session_config: config,
+            pages: plan.page_numbers(),
             clocks: Rc::new(Clocks::new(plan.seed, net.clone())),
             net,
             pbx,
@@ -109,6 +113,9 @@ impl Gateways {
             trunks.start(machine, &node, stop.clone());
         }
         spawn_local(session::start::install_supervisor(&node, vec![Executor::Local]).run(stop));
+        if !self.pages.is_empty() {
+            pages::schedule_watches(&node, self.pages.clone());
+        }
         self.nodes.borrow_mut().insert(machine, node.clone());
         if mode == Mode::Alone {
             return std::future::pending().await;
@@ -133,7 +140,7 @@ impl Gateways {
     }
 
     /// Runs work among the tasks of the machine's present mode. `None`: the mode has ended meanwhile.
-    async fn in_mode<T: 'static>(&self, machine: u64, work: impl Future<Output = T> + 'static) -> Option<T> {
+    pub(super) async fn in_mode<T: 'static>(&self, machine: u64, work: impl Future<Output = T> + 'static) -> Option<T> {
         let tasks = self.tasks.borrow().get(&machine).and_then(Weak::upgrade);
         let Some(tasks) = tasks else { return Some(work.await) };
         let work = tasks.spawn_local(work);

@@ -131,7 +131,8 @@ impl World {
             let user = device(person.number);
             (client != pbx).then(|| Difference { user, client: list(&client), pbx: list(&pbx), operator: None })
         };
-        self.people.iter().filter_map(differs).collect()
+        let of_pages = self.pages.iter().flat_map(|page| self.page_differences(page));
+        self.people.iter().filter_map(differs).chain(of_pages).collect()
     }
 
     /// Compares the users' views with the PBX's calls until they are equal, for no longer than `within`.
@@ -143,6 +144,7 @@ impl World {
         };
         // Err: the remaining differences are recorded.
         let _ = timeout(within, agreed).await;
-        self.notes.add(EntryKind::Compared { users: self.people.len(), differ: self.differences() });
+        let users = self.people.len() + self.pages.len();
+        self.notes.add(EntryKind::Compared { users, differ: self.differences() });
     }
 }

@@ -26,6 +26,7 @@ pub mod net;
 mod node_log;
 mod notes;
 mod ops;
+mod pages;
 mod pbx;
 pub mod plan;
 mod random;

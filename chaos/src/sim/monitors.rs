@@ -74,10 +74,12 @@ impl World {
 
 fn add_dialogs(node: &Node, dialogs: &mut Dialogs) {
     for session in node.routes.ids() {
-        if !dialogs.contains_key(&session)
+        if !session.is_watch()
+            && !dialogs.contains_key(&session)
             && let Ok(Some(record)) = node.records.load::<Session>(&record::key(&session))
+            && let Some(client) = record.value.client
         {
-            dialogs.insert(session, record.value.dialog.call_id);
+            dialogs.insert(session, client.dialog.call_id);
         }
     }
 }

@@ -42,10 +42,12 @@ pub enum Profile {
     Servers,
     /// One of the two servers answers, but refuses its phones or reports them as out of service.
     Unserved,
+    /// People use the phone page during the faults of several other profiles, and their browsers repeat commands.
+    Pages,
 }
 
 impl Profile {
-    pub(crate) const ALL: [Self; 14] = [
+    pub(crate) const ALL: [Self; 15] = [
         Self::Mixed,
         Self::Fence,
         Self::Stores,
@@ -60,6 +62,7 @@ impl Profile {
         Self::Capacity,
         Self::Servers,
         Self::Unserved,
+        Self::Pages,
     ];
 
     /// The name on the command line.
@@ -79,6 +82,7 @@ impl Profile {
             Self::Capacity => "capacity",
             Self::Servers => "servers",
             Self::Unserved => "unserved",
+            Self::Pages => "pages",
         }
     }
 }
@@ -213,6 +217,7 @@ pub struct Planned {
 #[derive(Clone, Debug)]
 pub struct Plan {
     pub seed: u64,
+    /// In a run of [`Profile::Pages`], the profile whose faults it has.
     pub profile: Profile,
     pub conditions: Conditions,
     /// The lines between machines at different sites.
@@ -227,7 +232,10 @@ pub struct Plan {
     pub pace_ms: u64,
     /// How long the PBX takes for a service.
     pub pbx_ms: std::ops::Range<u64>,
+    /// People with Lync.
     pub users: u64,
+    /// People with the phone page. Their phones follow those of the `users`.
+    pub pages: u64,
     /// How many of a thousand actions of a user are sign-outs.
     pub leaves_permille: u64,
     /// Maximum delay between a front end and a node.
@@ -270,6 +278,7 @@ impl Plan {
             Profile::Capacity => return Self::at_a_limited_pbx(seed),
             Profile::Servers => return Self::with_two_servers(seed),
             Profile::Unserved => return Self::with_a_server_that_does_not_serve(seed),
+            Profile::Pages => return Self::with_pages(seed),
             Profile::Links => return Self::without_a_link(seed),
             Profile::Mixed | Profile::Lease => seed,
             Profile::Fence => seed ^ 0xfe_4ce,
@@ -309,6 +318,7 @@ impl Plan {
             pace_ms: random.within(10..60),
             pbx_ms: if is_fence || random.one_in(4) { 1..random.within(50..600) } else { 1..random.within(3..40) },
             users: random.within(2..5),
+            pages: 0,
             leaves_permille: if profile == Profile::Churn { 200 } else { 0 },
             front_us: if random.one_in(2) { random.within(1_000..20_000) } else { random.within(1..1_000) },
             disk_us: if random.one_in(2) { random.within(200..8_000) } else { 0 },
@@ -353,6 +363,7 @@ impl Plan {
             pace_ms: 10,
             pbx_ms: 1..4,
             users: 4,
+            pages: 0,
             leaves_permille: 0,
             front_us: 500,
             disk_us: 0,

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use lyncpin_cluster::raft::Timers;
 use lyncpin_cluster::runtime;
-use lyncpin_core::people::user_index::{Appearance, UserIndex};
+use lyncpin_core::people::user_index::UserIndex;
 use lyncpin_core::session::config::{OUT_OF_SERVICE_AFTER_MS, STATUS_GRACE_MS, SessionConfig};
 use lyncpin_lab::client::Spread;
 use lyncpin_protocol::csta::Features;
@@ -23,6 +23,7 @@ use super::host::{Machine, RESTART_MS, Setting};
 use super::net::Net;
 use super::notes::Notes;
 use super::ops::{self, Client, Writers};
+use super::pages::Page;
 use super::pbx::Pbx;
 use super::plan::{ALL, DATA, Plan, Profile};
 use super::run_log::{RunLog, log_line};
@@ -98,6 +99,7 @@ pub(super) struct World {
     pub machines: Vec<Rc<RefCell<Machine>>>,
     pub notes: Arc<Notes>,
     pub people: Vec<Rc<Person>>,
+    pub pages: Vec<Rc<Page>>,
     pub gateways: Rc<Gateways>,
     /// For each data node while it is alone: whether it passes the ordinary health check, and that for the last resort.
     pub health_alone: [Cell<[bool; 2]>; 2],
@@ -139,14 +141,15 @@ impl World {
         }
         let (ended, restarts) = mpsc::unbounded_channel();
         let timers = if plan.lan_timers { Timers::LAN } else { Timers::DEFAULT };
+        let phones = plan.users + plan.pages;
         let (pbx, work) =
-            Pbx::new(&users::device(1), plan.users as usize, plan.pbx_ms.clone(), run_log.clone(), notes.clone());
+            Pbx::new(&users::device(1), phones as usize, plan.pbx_ms.clone(), run_log.clone(), notes.clone());
         spawn_local(work);
         let spread = if random::happens(300) { Spread::ByMessage } else { Spread::ByUser };
         let (hub, start_hub) = Hub::new(spread, plan.front_us, notes.clone());
         let trunks = (plan.profile == Profile::Trunk).then(|| Rc::new(Trunks::new()));
         let gateways = Rc::new(
-            Gateways::new(&plan, session_config(plan.users), net.clone(), pbx.clone(), hub.clone()).with_trunks(trunks),
+            Gateways::new(&plan, session_config(phones), net.clone(), pbx.clone(), hub.clone()).with_trunks(trunks),
         );
         if let Some((machine, ms)) = gateways.clocks.wrong {
             log_line!(run_log, "the clock of node {machine} is {ms} ms ahead");
@@ -175,6 +178,7 @@ impl World {
                 run_log: run_log.clone(),
             }));
         }
+        let pages = plan.page_numbers().map(|number| Rc::new(Page::new(number, numbers.clone()))).collect();
 
         let world = Rc::new(Self {
             plan,
@@ -184,6 +188,7 @@ impl World {
             machines,
             notes,
             people,
+            pages,
             gateways,
             health_alone: Default::default(),
             found: RefCell::default(),
@@ -251,6 +256,9 @@ impl World {
                 _ => spawn_local(person.clone().live(plan.idle_from_ms(), plan.pace_ms)),
             });
         }
+        for page in &self.pages {
+            workloads.push(spawn_local(self.clone().use_page(page.clone())));
+        }
         if let Some(trunks) = &self.gateways.trunks {
             workloads.push(spawn_local(self.clone().use_trunk(trunks.clone())));
         }
@@ -276,7 +284,8 @@ impl World {
         self.notes.phase(Phase::Convergence);
         if is_healthy {
             let proofs = self.people.iter().cloned().map(|person| spawn_local(async move { person.prove().await }));
-            for proof in proofs.collect::<Vec<_>>() {
+            let of_pages = self.pages.iter().map(|page| spawn_local(self.clone().prove_page(page.clone())));
+            for proof in proofs.chain(of_pages).collect::<Vec<_>>() {
                 let _ = proof.await;
             }
             sleep(Duration::from_millis(LAST_EVENTS_MS)).await;
@@ -387,8 +396,9 @@ impl World {
     }
 
     fn history(&self) -> History {
-        let Plan { seed, profile, .. } = *self.plan;
-        let replay = format!("chaos story {seed} --profile {}", profile.name());
+        let Plan { seed, profile, pages, .. } = *self.plan;
+        let chosen = if pages > 0 { Profile::Pages } else { profile };
+        let replay = format!("chaos story {seed} --profile {}", chosen.name());
         let run = Run {
             seed,
             scenario: profile.name().to_owned(),
@@ -403,8 +413,8 @@ impl World {
 }
 
 /// The configuration of a pair, with the times of a run.
-fn session_config(users: u64) -> Arc<SessionConfig> {
-    let appearances = (1..=users).map(|user| Appearance::new(users::sip(user), users::line(user), users::device(user)));
+fn session_config(phones: u64) -> Arc<SessionConfig> {
+    let appearances = (1..=phones).map(users::appearance);
     Arc::new(SessionConfig {
         contact: "<sip:rccgw@rccgw.contoso.com:5065;transport=tls>".into(),
         sent_by: "rccgw.contoso.com:5065".into(),

@@ -50,6 +50,7 @@ fn smaller(plan: &Plan) -> Vec<Plan> {
     push(plan.conditions.lost_permille > 0, &|plan| plan.conditions.lost_permille = 0);
     push(plan.conditions.late_permille > 0, &|plan| plan.conditions.late_permille = 0);
     push(plan.users > 1, &|plan| plan.users -= 1);
+    push(plan.pages > 1, &|plan| plan.pages -= 1);
     push(plan.keys > 1, &|plan| plan.keys -= 1);
     for at in 0..plan.faults.len() {
         push(plan.faults[at].lasts_ms > 100, &move |plan| plan.faults[at].lasts_ms /= 2);

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use lyncpin_lab::client::{FLOWS_MAX, FrontEnd, FrontEndOptions, RccUser, Spread, Unanswered, UserOptions};
+use lyncpin_core::people::user_index::Appearance;
 use lyncpin_protocol::csta::{ConnectionId, LocalState, Service};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, DuplexStream, duplex, split};
 use tokio::sync::mpsc;
@@ -42,6 +43,10 @@ pub fn device(user: u64) -> String {
 
 pub fn sip(user: u64) -> String {
     format!("sip:user{}@contoso.com", device(user))
+}
+
+pub fn appearance(user: u64) -> Appearance {
+    Appearance::new(sip(user), line(user), device(user))
 }
 
 /// Connections between the front end and the nodes. Clones share them.
@@ -201,7 +206,7 @@ impl Hub {
 pub struct Numbers(Cell<u64>);
 
 impl Numbers {
-    fn next(&self) -> String {
+    pub(super) fn next(&self) -> String {
         self.0.set(self.0.get() + 1);
         format!("+1900{:07}", self.0.get())
     }

@@ -13,6 +13,7 @@ use crate::history::{Done, EntryKind, History, StoreResult, TrunkSeen};
 const ANSWERED_MIN: usize = 10;
 const WRITTEN_MIN: usize = 20;
 const TRUNK_USES_MIN: usize = 20;
+const PAGE_COMMANDS_MIN: usize = 10;
 const UNKNOWN_PERCENT_MAX: usize = 20;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
@@ -30,12 +31,15 @@ pub struct Did {
     pub takeovers: usize,
     /// Holds, transfers and hang-ups in calls of the trunk.
     pub trunk_uses: usize,
+    /// Commands of pages that reached the PBX.
+    pub page_commands: usize,
 }
 
 impl Did {
     pub(crate) fn of(history: &History) -> Self {
         let mut did = Self::default();
         let mut owners: BTreeMap<&str, u32> = BTreeMap::new();
+        let clicked = history.deadlines();
         for entry in &history.entries {
             match &entry.kind {
                 EntryKind::Store { result, .. } => {
@@ -51,6 +55,7 @@ impl Did {
                 EntryKind::PbxRequest(asked) => {
                     let before = asked.session.as_deref().and_then(|session| owners.insert(session, asked.incarnation));
                     did.takeovers += usize::from(before.is_some_and(|before| before != asked.incarnation));
+                    did.page_commands += usize::from(asked.mark().is_some_and(|mark| clicked.contains_key(&*mark)));
                 }
                 EntryKind::Trunk(TrunkSeen::Used { .. }) => did.trunk_uses += 1,
                 _ => {}
@@ -77,6 +82,9 @@ impl Did {
         if profile == Profile::Trunk {
             few("calls of the trunk were held, transferred or ended", self.trunk_uses, runs * TRUNK_USES_MIN);
         }
+        if profile == Profile::Pages {
+            few("commands of pages reached the PBX", self.page_commands, runs * PAGE_COMMANDS_MIN);
+        }
         let all = self.answered + self.unknown;
         if self.unknown * 100 > all * UNKNOWN_PERCENT_MAX {
             reasons.push(format!("{} of {all} results are unknown, more than {UNKNOWN_PERCENT_MAX} %", self.unknown));
@@ -94,6 +102,7 @@ impl AddAssign for Did {
         self.calls += other.calls;
         self.takeovers += other.takeovers;
         self.trunk_uses += other.trunk_uses;
+        self.page_commands += other.page_commands;
     }
 }
 
