@@ -9,6 +9,10 @@
 //! > new | rule name=value | client Header: value | ...   a new session; headers that its client always sends
 //! > signed in       INVITE, ACK, MonitorStart, link up, no calls: in one line
 //! > watch           a session without a client
+//! > page            one whose user is signed in to the phone page, with link up, no calls and no settings
+//! > assign signed-in USER | lent USER MS | watched USER | unwanted   what the watch is needed for
+//! > command ID MS BODY   a command of the page, with this time until its deadline   > sender USER   of the next ones
+//! > control         whom the watch serves      > shown   the calls that a page draws from the record
 //! > invite [Header: value | ... ||] [body]   the sign-in, and later the re-INVITE; `none` for no body
 //! > info BODY       an INFO with the next CSeq     > again info   the last one again, byte for byte; @2: on flow 2
 //! > update [headers]   > ack   > bye   > options   > cancel   > method NAME   > cseq N   the CSeq of the next request

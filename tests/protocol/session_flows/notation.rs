@@ -4,6 +4,8 @@
 //! `name=text` is an element with text, `name(…)` one with children, and `name` an empty one. `call/device` means
 //! callID and deviceID, `@device` deviceIdentifier, `$line` the line URI, and `$id` the session's id.
 
+use lyncpin_protocol::csta::{Payload, Service, decode};
+
 pub const ED3: &str = "http://www.ecma-international.org/standards/ecma-323/csta/ed3";
 pub const LINE: &str = "tel:+14255550101;ext=5101";
 pub const ID: &str = "51e55107a9000001";
@@ -20,6 +22,14 @@ pub fn expand(text: &str) -> String {
     item(&mut rest, &mut xml, true);
     assert!(rest.is_empty(), "left over: {rest}");
     xml
+}
+
+/// The service with this body.
+pub fn service(text: &str) -> Service {
+    match decode(expand(text).as_bytes()).expect("the XML is good").payload {
+        Payload::Service(service) => service,
+        other => panic!("not a service: {other:?}"),
+    }
 }
 
 fn item(rest: &mut &str, xml: &mut String, is_root: bool) {

@@ -1,4 +1,6 @@
-//! Properties of a session that hold for any inputs in any order.
+//! Properties of a session that hold for any inputs in any order. [`page`] has those of a session without a client.
+
+mod page;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,7 +11,7 @@ use lyncpin_core::dialog::transaction::OpenRequest;
 use lyncpin_core::session::config::SessionConfig;
 use lyncpin_core::session::effect::Effect;
 use lyncpin_core::session::input::{FlowId, Input};
-use lyncpin_core::session::{Context, LyncClient, OpenQueries, Session, UNRECORDED_MAX};
+use lyncpin_core::session::{Context, LyncClient, OpenQueries, ReplyTo, Session, UNRECORDED_MAX};
 use lyncpin_cti::{LinkFailed, RequestId};
 use lyncpin_protocol::csta::{
     CallInSnapshot, ConnectionId, ConnectionListItem, DeviceRef, Event, EventBody, Failure, LocalState, Outcome,
@@ -38,6 +40,7 @@ const STATES: [LocalState; 7] = [
     LocalState::Queued,
     LocalState::Fail,
 ];
+const SERVICES: u8 = 12;
 const ANSWERS: [u16; 12] = [200, 200, 200, 200, 200, 430, 480, 503, 500, 403, 408, 100];
 
 fn pick<T: Clone>(from: &[T], by: u8) -> T {
@@ -74,6 +77,7 @@ struct World {
     open_queries: OpenQueries,
     /// Calls that another device has answered, and their later ids. If they still ring here, the client may not see them.
     answered_elsewhere: BTreeSet<String>,
+    page: page::Page,
 }
 
 impl World {
@@ -91,6 +95,10 @@ impl World {
                 SignIn::Welcome { session, .. } => *session,
                 SignIn::Refused { .. } => panic!("alice may sign in"),
             };
+        Self::of(config, session, now)
+    }
+
+    fn of(config: SessionConfig, session: Session, now: Timestamp) -> Self {
         Self {
             session_config: config,
             now,
@@ -113,12 +121,15 @@ impl World {
             commands: BTreeSet::new(),
             open_queries: OpenQueries::default(),
             answered_elsewhere: BTreeSet::new(),
+            page: page::Page::default(),
         }
     }
 
     fn act(&mut self, (kind, a, b, c): Act) {
         match kind % 20 {
-            0..=3 => self.command(a, b, c),
+            0..=8 if self.session.is_watch() => self.act_at_page((kind % 20, a, b, c)),
+            17 if self.session.is_watch() => self.step(Input::Missed),
+            0..=3 => self.info(&body(a, b, c)),
             4 => {
                 if let Some(info) = self.last_info.clone() {
                     let branch = branch_of(&info);
@@ -157,32 +168,16 @@ impl World {
 
     /// From now on, requests without a response may be sent again unchanged.
     fn doubt(&mut self) {
-        let outbox = &client(&self.session).outbox;
+        let Some(LyncClient { outbox, .. }) = self.session.client.as_deref() else { return };
         self.undelivered.extend(outbox.unanswered.iter().map(|sent| sent.cseq));
         if let Lane::InFlight(flight) = &outbox.lane {
             self.undelivered.insert(flight.cseq);
         }
     }
 
-    fn command(&mut self, a: u8, b: u8, c: u8) {
-        let call = pick(&["4711", "4712", "4713", "4714", "c1"], b);
-        let other = pick(&["4711", "4712", "4713", "4714", "c1"], c);
-        let text = match a % 14 {
-            0 | 1 => "MakeCall(callingDevice=$line calledDirectoryNumber=tel:+14255550202)".to_owned(),
-            2 => format!("AnswerCall(callToBeAnswered({call}/$line))"),
-            3 => format!("ClearConnection(connectionToBeCleared({call}/$line))"),
-            4 => format!("HoldCall(callToBeHeld({call}/$line))"),
-            5 => format!("ConsultationCall(existingCall({call}/$line) consultedDevice=tel:+14255550303)"),
-            6 => format!("TransferCall(heldCall({call}/$line) activeCall({other}/$line))"),
-            7 => "SetDoNotDisturb(device=$line doNotDisturbOn=true)".to_owned(),
-            8 => "GetDoNotDisturb(device=$line)".to_owned(),
-            9 => "GetCSTAFeatures".to_owned(),
-            10 => "SnapshotDevice(snapshotObject=$line)".to_owned(),
-            11 => format!("ConferenceCall(heldCall({call}/$line) activeCall({other}/$line))"),
-            12 => "<Broken".to_owned(),
-            _ => String::new(),
-        };
-        self.info(&text);
+    /// That of a session without a client is always idle.
+    fn lane(&self) -> &Lane {
+        self.session.client.as_ref().map_or(&Lane::Idle, |client| &client.outbox.lane)
     }
 
     fn request(&mut self, method: &str, body: &str) -> Message {
@@ -414,7 +409,7 @@ impl World {
         if self.is_over {
             return;
         }
-        let in_flight = match &client(&self.session).outbox.lane {
+        let in_flight = match self.lane() {
             Lane::InFlight(flight) => Some((flight.cseq, flight.wait_until)),
             _ => None,
         };
@@ -432,8 +427,8 @@ impl World {
         };
         // Events do not wait for a client that is not known to answer. After a lost connection they
         // are sent again at once.
-        let outbox = &client(&self.session).outbox;
-        let was_series = !outbox.is_answering || outbox.is_flow_lost || matches!(input, Input::FlowLost);
+        let was_series = self.session.client.iter().any(|it| !it.outbox.is_answering || it.outbox.is_flow_lost)
+            || matches!(input, Input::FlowLost);
         let is_keepalive = matches!(input, Input::Tick | Input::Response { .. });
         let request = match &input {
             Input::Request { flow, message } => Some((*flow, message.clone())),
@@ -441,7 +436,7 @@ impl World {
         };
         let effects = self.session.step(Context { config: &self.session_config, now: self.now }, input);
         self.open_queries.update(&self.session, request);
-        let is_series = was_series || !client(&self.session).outbox.is_answering;
+        let is_series = was_series || self.session.client.iter().any(|client| !client.outbox.is_answering);
         let blocked = blocked.filter(|_| !is_series);
         let before = std::mem::replace(&mut self.state, serde_json::to_string(&self.session).expect("JSON"));
         match self.session.is_to_be_recorded() {
@@ -492,16 +487,18 @@ impl World {
                             .iter()
                             .find(|asked| asked.request_id == request_id)
                             .expect("recorded first");
-                        assert!(self.commands.insert(asked.open.vias[0].clone()), "asked twice: {service:?}");
+                        match &asked.reply_to {
+                            ReplyTo::Request(open) => {
+                                assert!(self.commands.insert(open.vias[0].clone()), "asked twice: {service:?}");
+                            }
+                            ReplyTo::Command(id) => self.page.check_sending(*id, self.now),
+                        }
                     }
                     self.open.push((request_id, service));
                 }
                 Effect::End(_) => self.is_over = true,
-                Effect::Answer { .. }
-                | Effect::Note(_)
-                | Effect::Recovered
-                | Effect::HasCalls(_)
-                | Effect::PhoneChanged { .. } => {}
+                Effect::Answer { id, result } => self.page.check_answer(id, result, self.now),
+                Effect::Note(_) | Effect::Recovered | Effect::HasCalls(_) | Effect::PhoneChanged { .. } => {}
             }
         }
         assert!(news <= 1 || is_series, "{news} requests at once");
@@ -519,10 +516,13 @@ impl World {
             assert!(*answers >= 1 || !is_due, "{branch} unanswered");
         }
         assert!(s.pending_commands.len() <= OPEN_MAX && s.waiting.len() <= OPEN_MAX);
-        let is_empty = s.outbox.lane == Lane::Idle && s.outbox.waiting.is_empty() && s.outbox.returned.is_none();
-        let is_empty = is_empty && s.outbox.returned_next.is_empty();
-        if is_empty && !s.monitors.is_empty() {
-            assert_eq!(s.reported_calls, s.calls, "no event is pending");
+        if let Some(LyncClient { outbox, monitors, reported_calls, .. }) = s.client.as_deref() {
+            let is_empty = outbox.lane == Lane::Idle && outbox.waiting.is_empty() && outbox.returned.is_none();
+            if is_empty && outbox.returned_next.is_empty() && !monitors.is_empty() {
+                assert_eq!(*reported_calls, s.calls, "no event is pending");
+            }
+        } else {
+            self.check_page();
         }
         // Many inputs change nothing, and this is the slowest check.
         if self.state != self.restored {
@@ -550,9 +550,9 @@ impl World {
                     service => self.outcome(service, 0, 0),
                 };
                 self.step(Input::Completed { request_id, result: Ok(outcome) });
-            } else if matches!(client(&self.session).outbox.lane, Lane::InFlight(_)) {
+            } else if matches!(self.lane(), Lane::InFlight(_)) {
                 self.answer(200, 1);
-            } else if matches!(client(&self.session).outbox.lane, Lane::Idle) {
+            } else if matches!(self.lane(), Lane::Idle) {
                 break;
             } else {
                 self.refresh(0, 1);
@@ -569,19 +569,18 @@ impl World {
                     service => self.outcome(service, 0, 0),
                 };
                 self.step(Input::Completed { request_id, result: Ok(outcome) });
-            } else if matches!(client(&self.session).outbox.lane, Lane::InFlight(_)) {
+            } else if matches!(self.lane(), Lane::InFlight(_)) {
                 self.answer(200, 1);
             } else if !self.session.pending_commands.is_empty() {
                 // Calls that are missing in the snapshot may still be reported.
                 self.wait(1_000);
             }
         }
-        if self.is_over || client(&self.session).monitors.is_empty() {
+        if self.is_over || !self.session.wants_monitor() {
             return;
         }
-        let seen: BTreeMap<String, LocalState> = self
-            .session
-            .reported_calls
+        let calls = self.session.client.as_ref().map_or(&self.session.calls, |client| &client.reported_calls);
+        let seen: BTreeMap<String, LocalState> = calls
             .0
             .iter()
             .map(|(id, call)| (self.session.pbx_call_ids.get(id).cloned().unwrap_or_else(|| id.clone()), call.local))
@@ -597,6 +596,33 @@ impl World {
         assert_eq!(seen, wanted);
         assert!(self.session.pending_commands.is_empty() && self.session.waiting.is_empty(), "everything is answered");
     }
+}
+
+/// If `a` is below [`SERVICES`], the body is a service.
+fn body(a: u8, b: u8, c: u8) -> String {
+    let call = pick(&["4711", "4712", "4713", "4714", "c1"], b);
+    let other = pick(&["4711", "4712", "4713", "4714", "c1"], c);
+    match a % 14 {
+        0 | 1 => "MakeCall(callingDevice=$line calledDirectoryNumber=tel:+14255550202)".to_owned(),
+        2 => format!("AnswerCall(callToBeAnswered({call}/$line))"),
+        3 => format!("ClearConnection(connectionToBeCleared({call}/$line))"),
+        4 => format!("HoldCall(callToBeHeld({call}/$line))"),
+        5 => format!("ConsultationCall(existingCall({call}/$line) consultedDevice=tel:+14255550303)"),
+        6 => format!("TransferCall(heldCall({call}/$line) activeCall({other}/$line))"),
+        7 => "SetDoNotDisturb(device=$line doNotDisturbOn=true)".to_owned(),
+        8 => "GetDoNotDisturb(device=$line)".to_owned(),
+        9 => "GetCSTAFeatures".to_owned(),
+        10 => "SnapshotDevice(snapshotObject=$line)".to_owned(),
+        11 => format!("ConferenceCall(heldCall({call}/$line) activeCall({other}/$line))"),
+        12 => "<Broken".to_owned(),
+        _ => String::new(),
+    }
+}
+
+/// The calls that the PBX has at the end.
+fn actual_calls(bits: u8) -> BTreeMap<&'static str, LocalState> {
+    let actual = CALLS.iter().enumerate().filter(|(n, _)| bits >> n & 1 == 1);
+    actual.map(|(n, call)| (*call, pick(&STATES[..3], n as u8))).collect()
 }
 
 fn snapshot(calls: &BTreeMap<&'static str, LocalState>) -> Outcome {
@@ -671,8 +697,7 @@ proptest! {
         for act in acts.0 {
             world.act(act);
         }
-        let actual = CALLS.iter().enumerate().filter(|(n, _)| bits >> n & 1 == 1);
-        world.heal(&actual.map(|(n, call)| (*call, pick(&STATES[..3], n as u8))).collect());
+        world.heal(&actual_calls(bits));
         // No request stays open after its time limit.
         world.wait(60_000);
     }

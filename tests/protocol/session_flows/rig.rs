@@ -8,10 +8,12 @@ use bytes::Bytes;
 use lyncpin_core::dialog::sign_in::{SignIn, sign_in};
 use lyncpin_core::dialog::transaction::OpenRequest;
 use lyncpin_core::people::user_index::{Appearance, UserIndex};
+use lyncpin_core::session::command::{Command, CommandId, CommandResult};
 use lyncpin_core::session::config::SessionConfig;
 use lyncpin_core::session::control::Assignment;
 use lyncpin_core::session::effect::{Effect, Note};
 use lyncpin_core::session::input::{FlowId, Input, Retire};
+use lyncpin_core::session::shown::ShownCall;
 use lyncpin_core::session::{Batch, Context, OpenQueries, Session};
 use lyncpin_cti::{LinkFailed, RequestId};
 use lyncpin_protocol::csta::{
@@ -21,7 +23,7 @@ use lyncpin_protocol::csta::{
 use lyncpin_protocol::id::{SessionId, Timestamp};
 use lyncpin_protocol::sip::{Message, StartLine};
 
-use super::notation::{ID, LINE, compact, event, expand};
+use super::notation::{ID, LINE, compact, event, expand, service};
 
 const LYNC_2010: &str = "UCCAPI/4.0.7577.314 OC/4.0.7577.314 (Microsoft Lync 2010)";
 const SHOWN_HEADERS: [&str; 15] = [
@@ -104,6 +106,8 @@ pub struct Rig {
     open: VecDeque<RequestId>,
     failed: Option<RequestId>,
     generation: u32,
+    /// The user whose page sends the commands.
+    sender: String,
     /// The link is up, but the session has not been notified yet.
     is_link_ahead: bool,
     /// `Some`: steps share commits, which take this many milliseconds.
@@ -132,6 +136,7 @@ impl Rig {
             open: VecDeque::new(),
             failed: None,
             generation: 0,
+            sender: "alice".into(),
             is_link_ahead: false,
             batching: None,
             transcript: String::new(),
@@ -164,9 +169,14 @@ impl Rig {
                 self.transcript = "< signed in\n".into();
             }
             "watch" => {
-                let phone = Appearance::new("sip:alice@contoso.com", LINE, "5101");
-                self.session = Session::watch(1, Assignment::Watched(phone), "cm1".into(), self.now);
+                self.session = Session::watch(1, Assignment::Watched(phone_of("alice")), "cm1".into(), self.now);
             }
+            "page" => self.open_page(),
+            "assign" => self.assign(rest),
+            "sender" => rest.clone_into(&mut self.sender),
+            "command" => self.command(rest),
+            "control" => self.control(),
+            "shown" => self.shown_calls(),
             "cseq" => self.cseq = rest.parse::<u32>().expect("a number") - 1,
             "invite" => self.invite(flow, rest),
             "info" | "update" | "bye" | "options" | "cancel" => self.plain(flow, &verb.to_ascii_uppercase(), rest),
@@ -234,7 +244,7 @@ impl Rig {
             }
             "missed" => self.step(Input::Missed),
             "undeliverable" => {
-                let cseq = self.session.as_ref().expect("signed in").dialog.local_cseq;
+                let cseq = self.session().client.as_ref().expect("it has a client").dialog.local_cseq;
                 self.step(Input::Undeliverable { cseq });
             }
             "reachable" => self.step(Input::Reachable),
@@ -259,10 +269,70 @@ impl Rig {
                 self.add_line(if is_recorded { "yes" } else { "no" });
             }
             "profile" => {
-                let profile = self.session.as_ref().expect("signed in").profile;
+                let profile = self.session().client.as_ref().expect("it has a client").profile;
                 self.add_line(&format!("profile {}", profile.name()));
             }
             other => panic!("unknown input `{other}`"),
+        }
+    }
+
+    fn open_page(&mut self) {
+        self.session = Session::watch(1, Assignment::SignedIn(phone_of("alice")), "cm1".into(), self.now);
+        for line in [
+            "link up",
+            "pbx monitor",
+            "pbx calls",
+            "wait 0",
+            "pbx GetDoNotDisturbResponse(doNotDisturbOn=false)",
+            "pbx GetForwardingResponse(forwardingList)",
+            "pbx GetMessageWaitingIndicatorResponse(messageWaitingOn=false)",
+        ] {
+            self.run(line);
+        }
+        assert!(self.session().is_ready() && self.open.is_empty(), "{}", self.transcript);
+        self.transcript = "< ready\n".into();
+    }
+
+    fn assign(&mut self, rest: &str) {
+        let assignment = match Vec::from_iter(rest.split(' '))[..] {
+            ["signed-in", user] => Assignment::SignedIn(phone_of(user)),
+            ["lent", user, ms] => {
+                Assignment::Lent(phone_of(user), self.now.after_ms(ms.parse().expect("milliseconds")))
+            }
+            ["watched", user] => Assignment::Watched(phone_of(user)),
+            ["unwanted"] => Assignment::Unwanted,
+            _ => panic!("unknown assignment `{rest}`"),
+        };
+        self.step(Input::Assign(Box::new(assignment)));
+    }
+
+    fn command(&mut self, rest: &str) {
+        let [id, ms, body] = Vec::from_iter(rest.splitn(3, ' '))[..] else { panic!("command ID MS BODY") };
+        let id = CommandId(id.parse().expect("a number"));
+        let deadline = self.now.after_ms(ms.parse().expect("milliseconds"));
+        let command = Command { id, user: phone_of(&self.sender).sip, service: service(body), deadline, server: None };
+        self.step(Input::Command(Box::new(command)));
+    }
+
+    fn control(&mut self) {
+        let session = self.session();
+        let loan = session.control.as_ref().and_then(|control| control.lent_until);
+        let loan = loan.map(|until| format!(", lent until {} ms", until.0 - 1_000_000)).unwrap_or_default();
+        self.add_line(&format!("{} of {}{loan}", session.client_name(), session.appearance.sip));
+    }
+
+    /// Reads the record, as every node does that draws the page.
+    fn shown_calls(&mut self) {
+        let session: Session = serde_json::from_slice(&self.record).expect("and reads back");
+        let calls = session.shown_calls();
+        if calls.is_empty() {
+            self.add_line("no call");
+        }
+        for call in calls {
+            self.add_line(&shown_call(&call));
+        }
+        if let Some(failed) = session.control.and_then(|control| control.failed) {
+            self.add_line(&format!("last failed: {} to {}, {}", failed.id, failed.party, failed.cause));
         }
     }
 
@@ -565,7 +635,7 @@ impl Rig {
                     self.open.push_back(request_id);
                     format!("pbx {}", compact(&encode(&Payload::Service(service), "")))
                 }
-                Effect::Answer { id, result } => format!("answer {} {result:?}", id.0),
+                Effect::Answer { id, result } => format!("command {}: {}", id.0, shown_result(result)),
                 Effect::Recovered => continue,
                 Effect::HasCalls(_) => continue,
                 Effect::PhoneChanged { former, former_link } => {
@@ -609,6 +679,34 @@ impl Rig {
         }
         line
     }
+}
+
+/// Alice's phone, which Bob shares.
+pub fn phone_of(user: &str) -> Appearance {
+    Appearance::new(format!("sip:{user}@contoso.com"), LINE, "5101")
+}
+
+fn shown_result(result: CommandResult) -> String {
+    match result {
+        CommandResult::Done { call: Some(call) } => format!("Done, call {call}"),
+        CommandResult::Done { call: None } => "Done".to_owned(),
+        CommandResult::Refused(failure) => compact(&encode(&Payload::Outcome(Outcome::Failed(failure)), "")),
+        other => format!("{other:?}"),
+    }
+}
+
+fn shown_call(call: &ShownCall) -> String {
+    let ShownCall { id, phase, is_outgoing, party, others, began, held_at, failure, typed, consults_for } = call;
+    let direction = if *is_outgoing { "to" } else { "from" };
+    let parts = [
+        Some(format!("{id} {phase:?} {direction} `{party}` since {} ms", began.0 - 1_000_000)),
+        (*others != 1).then(|| format!("{others} others")),
+        held_at.map(|at| format!("held at {} ms", at.0 - 1_000_000)),
+        failure.as_ref().map(|cause| format!("cause {cause}")),
+        typed.as_ref().map(|number| format!("typed {number}")),
+        consults_for.as_ref().map(|held| format!("consults for {held}")),
+    ];
+    Vec::from_iter(parts.into_iter().flatten()).join(", ")
 }
 
 fn calls_of(session: &Session) -> String {
