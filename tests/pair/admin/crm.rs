@@ -83,8 +83,8 @@ fn a_retry_never_dials_twice_also_after_a_kill() {
             site.pair.kill(home);
         };
         assert_ne!(tokio::join!(dial(first, &own, "c", ZOE, NUMBER), kill).0, "200 -");
-        let retry = async || accept_if(dial(second, &own, "c", ZOE, NUMBER).await, |is| is == "503 maybe_dialled");
-        until_async("the other node has taken over", retry).await;
+        let retry = async || accept_if(dial(second, &own, "c", ZOE, NUMBER).await, |is| is == "200 -");
+        until_async("the inherited session has found the call", retry).await;
         assert_eq!(dial(second, &of_site, "a", LINUS, NUMBER).await, "200 -");
         let event = until("her stream has her call", || hers.events().first().cloned()).await;
         assert_eq!(event["data"]["users"], json!(["sip:user10002@contoso.com"]));
