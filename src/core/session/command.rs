@@ -104,6 +104,14 @@ impl Session {
 
     pub(super) fn on_command(&mut self, cx: Context<'_>, command: Command, effects: &mut Vec<Effect>) {
         let Command { id, user, service, deadline, .. } = command;
+        // A plain call is no consultation for the user, even if the phone system gets one.
+        let placing = match &service {
+            Service::MakeCall { called, .. } => Some(Placing { number: called.clone(), held: None }),
+            Service::ConsultationCall { existing, consulted, .. } => {
+                Some(Placing { number: consulted.clone(), held: Some(existing.call.clone()) })
+            }
+            _ => None,
+        };
         let (service, is_for_user) = (self.fit_to_calls(cx, service), self.is_for(&user));
         let Some(control) = self.control.as_mut().filter(|_| is_for_user) else {
             return effects.push(Effect::Answer { id, result: CommandResult::Late });
@@ -127,13 +135,6 @@ impl Session {
             };
             commands.remove(oldest);
         }
-        let placing = match &service {
-            Service::MakeCall { called, .. } => Some(Placing { number: called.clone(), held: None }),
-            Service::ConsultationCall { existing, consulted, .. } => {
-                Some(Placing { number: consulted.clone(), held: Some(existing.call.clone()) })
-            }
-            _ => None,
-        };
         commands.push(KnownCommand { id, at: cx.now, result: None, placing });
 
         let until = deadline.min(cx.now.after_ms(cx.config.info_timeout_ms));
