@@ -30,6 +30,8 @@ pub(super) const SEND_TIMEOUT_MS: u64 = 9_000;
 const RETRY_AFTER: Duration = Duration::from_millis(100);
 /// Longest number, address or digits in a command.
 const TEXT_BYTES_MAX: usize = 256;
+/// Ids in [`UserProfile::dialled`]. A copy of a command arrives within seconds.
+const DIALLED_MAX: usize = 8;
 
 /// A request that changes something at a person's phone.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -223,7 +225,21 @@ impl PhonePage {
             let result = phone.send(CommandId::of(&format!("{text}/{service:?}")), service, deadline, None).await?;
             others = others.and(self.outcome(&phone, result));
         }
-        let begun = others.and(self.outcome(&phone, phone.send(id, last, deadline, server).await?))?;
+        // A copy may reach a node of 0.9.0, which looks for its id only in the person's record.
+        let is_noted = matches!(last, Service::MakeCall { .. } | Service::ConsultationCall { .. })
+            && self.former_clock.lock().is_some();
+        if is_noted {
+            let note = |profile: &mut UserProfile| {
+                profile.dialled.truncate(DIALLED_MAX - 1);
+                profile.dialled.insert(0, text.to_owned());
+            };
+            self.change_record(user, note).await?;
+        }
+        let result = phone.send(id, last, deadline, server).await?;
+        if is_noted && matches!(result, CommandResult::Late | CommandResult::Busy) {
+            self.change_record(user, |profile| profile.dialled.retain(|dialled| dialled != text)).await?;
+        }
+        let begun = others.and(self.outcome(&phone, result))?;
         if let Some((call, pin)) = begun.clone().zip(pin) {
             spawn_task(send_pin(phone, text.to_owned(), call, pin));
         }
