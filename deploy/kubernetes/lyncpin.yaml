@@ -405,7 +405,7 @@ data:
         bind :8443
         # The office.
         tcp-request connection reject unless { src 10.0.0.0/8 172.16.0.0/12 192.168.0.0/16 }
-        # An open page receives a message every second.
+        # An open page receives a message at least every second.
         timeout client 1m
         use_backend phone_page_last_resort if { nbsrv(phone_page_nodes) eq 0 }
         default_backend phone_page_nodes

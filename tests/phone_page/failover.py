@@ -2,6 +2,7 @@
 
 import json
 import os
+import time
 from contextlib import suppress
 from http.client import HTTPConnection
 from signal import SIGCONT, SIGSTOP
@@ -16,8 +17,13 @@ from lab_pair import LabPair, end_calls, line_of, received, ring
 from lync import Client
 from rig import NODES, PASSWORD, PATIENCE, VOTERS, accepted, exchange, insist, until
 from suite import chosen, run_cases
+from virtual_ip import Flow, VirtualIp
 
-PAGES = {node: f"http://127.0.0.1:808{node}" for node in NODES}
+PORTS = {node: 8080 + node for node in NODES}
+PAGES = {node: f"http://127.0.0.1:{port}" for node, port in PORTS.items()}
+# The duration of a stall. It exceeds the page's first patience, and its wait for a further stream.
+STALL_S = 2.6
+STALLS = 4
 GRACE, ZOE, LINUS, GRACES_SECOND = "5101", "5102", "5103", "5104"
 PEOPLE = [
     ("grace", GRACE, "Grace Hopper"),
@@ -59,19 +65,21 @@ def freeze(process: Popen[bytes]) -> None:
     os.waitid(os.P_PID, process.pid, os.WSTOPPED)
 
 
-def zoe_talks(pair: LabPair, page: CheckedPage) -> tuple[int, str]:
-    """Opens the page at the node that has her session. Returns that node, and a token."""
+def zoes_node(pair: LabPair) -> tuple[int, str]:
+    """Returns the node that has her session, and a token."""
     token = token_of("zoe")
-    home = node_of(pair, ZOE)
+    return node_of(pair, ZOE), token
+
+
+def zoe_talks(page: CheckedPage, url: str) -> None:
     # This computer's clock is three hours ahead.
     page.preload("{ const now = Date.now; Date.now = () => now() + 3 * 3600e3; }")
-    page.open(PAGES[home])
+    page.open(url)
     page.sign_in("#phone-account", "zoe")
     page.shows("#dial")
     ring(ZOE)
     pbx("answer", device=ZOE)
     page.shows("#calls", "talking")
-    return home, token
 
 
 def own_password_is_changed(pair: LabPair, page: CheckedPage) -> None:
@@ -101,8 +109,9 @@ def own_password_is_changed(pair: LabPair, page: CheckedPage) -> None:
 
 def unanswered_command_is_not_executed_later(pair: LabPair, page: CheckedPage) -> None:
     """All three machines freeze, so none is fenced: each node resumes with its sessions and the requests in its sockets."""
-    home, token = zoe_talks(pair, page)
-    at_other = f"{PAGES[sum(NODES) - home]}/api/v1/phone"
+    owner, token = zoes_node(pair)
+    zoe_talks(page, PAGES[owner])
+    at_other = f"{PAGES[sum(NODES) - owner]}/api/v1/phone"
     until(
         "the other node has the call",
         lambda: [call["state"] for call in accepted("GET", at_other, None, token)["calls"]] == ["talking"],
@@ -138,10 +147,11 @@ def unanswered_command_is_not_executed_later(pair: LabPair, page: CheckedPage) -
 
 def page_leaves_a_frozen_node(pair: LabPair, page: CheckedPage) -> None:
     """As with a name whose first address is the frozen node, the page's own address never leads to the other one."""
-    home, _ = zoe_talks(pair, page)
+    owner, _ = zoes_node(pair)
+    zoe_talks(page, PAGES[owner])
     holds = len(received("HoldCall"))
     # It must stay down after its exit.
-    frozen = pair.running.pop(f"voter{home}")
+    frozen = pair.running.pop(f"voter{owner}")
     freeze(frozen)
     page.activate("[data-do=hold]")
     page.shows("#calls", "on hold")
@@ -155,7 +165,115 @@ def page_leaves_a_frozen_node(pair: LabPair, page: CheckedPage) -> None:
     page.has_count("#calls li", 0)
     assert len(received("HoldCall")) == holds + 1
     assert page.text("#phone-outcome") == ""
-    assert len(sessions_of(pair, ZOE, sum(NODES) - home)) == 1
+    assert len(sessions_of(pair, ZOE, sum(NODES) - owner)) == 1
+
+
+def settled_stream(address: VirtualIp) -> Flow:
+    """Waits until the page has only one stream, which has brought further heartbeats."""
+    before = {stream: stream.heartbeats for stream in address.streams}
+
+    def is_settled() -> bool:
+        streams = address.open_streams()
+        return len(streams) == 1 and streams[0].heartbeats >= before.get(streams[0], 0) + 2
+
+    until("the page follows one stream", is_settled)
+    return address.open_streams()[0]
+
+
+def page_follows_the_address_after_a_power_cut(pair: LabPair, page: CheckedPage) -> None:
+    """The browser also has idle connections to the dead machine, from its earlier commands."""
+    owner, _ = zoes_node(pair)
+    address = VirtualIp(PORTS[owner])
+    zoe_talks(page, address.url)
+    page.activate("[data-do=hold]")
+    page.shows("#calls", "on hold")
+    first, resumed = settled_stream(address), len(received("RetrieveCall"))
+
+    address.cut_power()
+    pair.kill(f"voter{owner}")
+    address.move_to(PORTS[sum(NODES) - owner])
+    until("the page opens a further stream", lambda: address.streams[-1] is not first, every_s=0.02)
+    assert first.is_open, "the silent stream may only be slow"
+    page.activate("[data-do=resume]")
+    page.shows("#calls", "talking")
+    ring(ZOE)
+    page.shows("#calls", "is calling")
+    assert settled_stream(address) is not first
+    assert len(received("RetrieveCall")) == resumed + 1
+    assert page.text("#phone-outcome") == ""
+
+
+def digits_are_sent_once_if_their_answer_is_lost(pair: LabPair, page: CheckedPage) -> None:
+    """The node dies after it has sent them, so the page repeats the command at the other node."""
+    owner, _ = zoes_node(pair)
+    address = VirtualIp(PORTS[owner])
+    zoe_talks(page, address.url)
+    sent = len(received("GenerateDigits"))
+    page.activate("[data-do=digits]")
+    address.loses_answers = True
+    page.activate("#keys [value='4']")
+    until("the phone system has the digits", lambda: len(received("GenerateDigits")) > sent)
+    # The answer to a later command proves that the record has the result of this one.
+    accepted("POST", f"{PAGES[owner]}/api/v1/phone/command", {"do": "do_not_disturb", "is_on": False}, token_of("zoe"))
+    address.cut_power()
+    pair.kill(f"voter{owner}")
+    address.loses_answers = False
+    address.move_to(PORTS[sum(NODES) - owner])
+    # It waits for the first key, and would be dropped after a failure.
+    page.activate("#keys [value='2']")
+    until("the phone system has further digits", lambda: len(received("GenerateDigits")) > sent + 1)
+    assert [request["characters"] for request in received("GenerateDigits")[sent:]] == ["4", "2"]
+    assert page.text("#keys-problem") == ""
+
+
+def page_learns_that_its_network_is_slow(pair: LabPair, page: CheckedPage) -> None:
+    address = VirtualIp(PORTS[zoes_node(pair)[0]])
+    zoe_talks(page, address.url)
+    first = settled_stream(address)
+    with address.congested():
+        until("a further stream overtakes the first", lambda: address.streams[-1] is not first)
+        time.sleep(STALL_S)
+    settled_stream(address)
+
+    opened = len(address.streams)
+    for _ in range(STALLS):
+        with address.congested():
+            time.sleep(STALL_S)
+        settled_stream(address)
+    # A busy machine may prolong one of them.
+    assert len(address.streams) - opened <= 1
+    page.activate("[data-do=hold]")
+    page.shows("#calls", "on hold")
+
+
+def long_event_on_a_slow_network_is_no_silence(pair: LabPair, page: CheckedPage) -> None:
+    address = VirtualIp(PORTS[zoes_node(pair)[0]])
+    zoe_talks(page, address.url)
+    stream = settled_stream(address)
+    # An event takes several seconds.
+    stream.bytes_per_s = 200
+    pbx("hold", device=ZOE)
+    page.shows("#calls", "on hold")
+    assert address.open_streams() == [stream]
+
+
+def frozen_tab_wakes_without_a_loop(pair: LabPair, page: CheckedPage) -> None:
+    address = VirtualIp(PORTS[zoes_node(pair)[0]])
+    zoe_talks(page, address.url)
+    settled_stream(address)
+    for action, shown, frozen_s in [("hold", "on hold", STALL_S), ("retrieve", "talking", 5 * STALL_S)]:
+        opened = len(address.streams)
+        page.devtools("Page.setWebLifecycleState", state="frozen")
+        pbx(action, device=ZOE)
+        time.sleep(frozen_s)
+        page.devtools("Page.setWebLifecycleState", state="active")
+        page.shows("#calls", shown)
+        for _ in range(STALLS):
+            settled_stream(address)
+        # The timer may run before the waiting heartbeats are read.
+        assert len(address.streams) - opened <= 1
+    page.activate("[data-do=end]")
+    page.has_count("#calls li", 0)
 
 
 def choose_the_second_phone(page: CheckedPage) -> None:
@@ -217,6 +335,11 @@ CASES = [
     own_password_is_changed,
     unanswered_command_is_not_executed_later,
     page_leaves_a_frozen_node,
+    page_follows_the_address_after_a_power_cut,
+    digits_are_sent_once_if_their_answer_is_lost,
+    page_learns_that_its_network_is_slow,
+    long_event_on_a_slow_network_is_no_silence,
+    frozen_tab_wakes_without_a_loop,
     chosen_phone_and_calls_survive_a_killed_node,
 ]
 

@@ -2,7 +2,7 @@
 
 import { Refused, sleep } from "./http.js";
 import { SignedOut, request } from "./phone_api.js";
-import { connection } from "./phone_events.js";
+import { connection, connection_changed } from "./phone_events.js";
 import { t } from "./phone_language.js";
 
 /** A node sends a command to the phone system within this time after the click, or never. */
@@ -12,6 +12,8 @@ const REPORTED_AFTER_MS = 10000;
 const RETRY_MS = 200;
 /** Statuses after which a copy may be sent. */
 const NOT_NOW = [412, 502];
+/** Begins the time of a pair without a node of 0.9.0. That release sends digits again for a copy of their command. */
+const OWN_CLOCK = "00000000.";
 
 /** Measures the time from now on. One of the two clocks may stand still while the computer sleeps. */
 function stopwatch() {
@@ -35,15 +37,21 @@ function deadline(time, left_ms) {
  * @param {string} path
  * @param {object} body
  * @param {string} name for the person
- * @param {boolean} may_repeat
+ * @param {boolean} has_digits
  */
-export async function send_with_retries(method, path, body, name, may_repeat = true) {
+export async function send_with_retries(method, path, body, name, has_digits = false) {
   const id = [...crypto.getRandomValues(new Uint32Array(3))].map((bits) => bits.toString(16)).join("-");
   const [passed_ms, over] = [stopwatch(), AbortSignal.timeout(REPORTED_AFTER_MS)];
-  let may_send = true;
-  for (; passed_ms() < REPORTED_AFTER_MS && !over.aborted; await sleep(RETRY_MS)) {
+  /** The node's time at the first copy. */
+  let first = "";
+  while (passed_ms() < REPORTED_AFTER_MS && !over.aborted) {
     const [to, left_ms] = [connection(), SENT_WITHIN_MS - passed_ms()];
-    if (!to || !may_send || left_ms <= 0) continue;
+    const may_send = !has_digits || !first || [first, to?.time].every((time) => time?.startsWith(OWN_CLOCK));
+    if (!to || !may_send || left_ms <= 0) {
+      await Promise.race([connection_changed(), sleep(RETRY_MS)]);
+      continue;
+    }
+    first ||= to.time;
     const headers = { "lyncpin-command-id": id, "lyncpin-deadline": deadline(to.time, left_ms) };
     try {
       await request(`${to.node}${path}`, {
@@ -55,8 +63,9 @@ export async function send_with_retries(method, path, body, name, may_repeat = t
       return;
     } catch (error) {
       if (error instanceof Refused && !NOT_NOW.includes(error.status)) throw error;
-      may_send = may_repeat;
     }
+    if (!to.lost.aborted)
+      await Promise.race([new Promise((lost) => to.lost.addEventListener("abort", lost)), sleep(RETRY_MS)]);
   }
   throw new Error(t("error_timeout", { name }));
 }
@@ -85,10 +94,9 @@ export async function command(what, phone, call) {
   const query = new URLSearchParams({ source: "person" });
   if (call) query.set(what.do === "pick_up" ? "ringing_call" : "parked_call", call);
   try {
-    // The next node cannot know whether digits were sent.
-    await send_with_retries("POST", `/api/v1/phone/command?${query}`, what, t(`do_${what.do}`), what.do !== "digits");
+    await send_with_retries("POST", `/api/v1/phone/command?${query}`, what, t(`do_${what.do}`), what.do === "digits");
   } catch (error) {
-    // A copy is refused if a lost node has carried out the first one.
+    // The phone system's answer may be lost with a node, although it has carried out the command.
     if (error instanceof SignedOut || !is_fulfilled(what, phone())) throw error;
   }
 }

@@ -50,8 +50,9 @@ export async function refusal_of(response) {
  * The parts of a streamed response, as they arrive: lines, or server-sent events.
  * @param {Response} response
  * @param {"\n" | "\n\n"} separator
+ * @param {() => void} [on_bytes] called whenever bytes arrive, also within a part
  */
-export async function* split_stream(response, separator) {
+export async function* split_stream(response, separator, on_bytes) {
   if (!response.body) throw new TypeError("a response without a stream");
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
   for (let rest = ""; ;) {
@@ -59,6 +60,7 @@ export async function* split_stream(response, separator) {
       throw new NoConnection("The connection was lost.", { cause });
     });
     if (done) return;
+    on_bytes?.();
     const parts = (rest + value).split(separator);
     rest = parts.pop() ?? "";
     yield* parts;
