@@ -35,7 +35,7 @@ use crate::live::shell;
     after_help = "Exit status: 0 when everything was measured, also if a goal is missed; 1 when a measurement failed."
 )]
 pub struct Goals {
-    /// [default: those with a goal, which are failover, failover-large, capacity, scale and cost; the first two only as root]
+    /// [default: those with a goal, which are failover, failover-large, pages, capacity, scale and cost; the first three only as root]
     #[arg(value_enum, value_name = "PART")]
     parts: Vec<Part>,
     /// The build to measure [default: `lyncpin` beside this program]
@@ -44,13 +44,13 @@ pub struct Goals {
     /// The build to compare it with, or `none` [default: the previous release, which `.ci/released` builds]
     #[arg(long, env = "BESIDE", value_name = "FILE")]
     beside: Option<PathBuf>,
-    /// Users of `failover`, `capacity`, `asterisk`, `freeze`, `memory`, `blind` and the small drill of `scale`. The large ones have ten times as many.
-    /// [default: 10000, 2000 for `capacity`, and 1000 for `asterisk`]
+    /// Users of `failover`, `pages`, `capacity`, `asterisk`, `freeze`, `memory`, `blind` and the small drill of `scale`. The large ones have ten times as many.
+    /// [default: 10000, 2000 for `pages` and `capacity`, and 1000 for `asterisk`]
     #[arg(long, value_parser = clap::value_parser!(u32).range(20..=10_000))]
     users: Option<u32>,
     #[command(flatten)]
     capacity: Capacity,
-    /// Faults of each kind, and rounds of `burst`. The large ones and `capacity` run once.
+    /// Faults of each kind, and rounds of `burst`. The large ones, `pages` and `capacity` run once.
     #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..))]
     rounds: u32,
     /// A drill that takes longer is stopped, and shown as failed.
@@ -62,7 +62,7 @@ pub struct Goals {
     /// Timing of elections, except in `witness`, which uses wan.
     #[arg(long, default_value = "default")]
     pace: String,
-    /// TLS between the voters and for SIP, as after `lyncpin init`. The drills never have it, and `failover` and `busy` always.
+    /// TLS between the voters and for SIP, as after `lyncpin init`. The drills never have it, and `failover`, `pages` and `busy` always.
     #[arg(long)]
     tls: bool,
     /// Folder for the pairs. Those of a part that has failed are kept.
@@ -80,6 +80,8 @@ enum Part {
     Failover,
     /// The same with ten times as many users, and only with `kill -9`.
     FailoverLarge,
+    /// Calls and commands when a node is lost while all users have the phone page open. Needs root and keepalived.
+    Pages,
     /// Planned moves, a killed machine, a lost link and a lost server at a phone system with a limit of requests a second.
     Capacity,
     /// Round trips of a command while one node is lost and the witness is 80 ms away.
@@ -112,7 +114,7 @@ enum Part {
 
 impl Part {
     fn needs_machines(&self) -> bool {
-        matches!(self, Self::Failover | Self::FailoverLarge | Self::Busy)
+        matches!(self, Self::Failover | Self::FailoverLarge | Self::Pages | Self::Busy)
     }
 }
 
@@ -176,7 +178,7 @@ impl Goals {
         if !self.parts.is_empty() {
             return self.parts.clone();
         }
-        let with_goals = [Part::Failover, Part::FailoverLarge, Part::Capacity, Part::Scale, Part::Cost];
+        let with_goals = [Part::Failover, Part::FailoverLarge, Part::Pages, Part::Capacity, Part::Scale, Part::Cost];
         with_goals.into_iter().filter(|part| !part.needs_machines() || can_have_machines()).collect()
     }
 
@@ -185,13 +187,14 @@ impl Goals {
         let drills = drills::Drills { builds, timeout, failures: Vec::new() };
         let count = self.users.unwrap_or(match part {
             Part::Asterisk => 1_000,
-            Part::Capacity => 2_000,
+            Part::Pages | Part::Capacity => 2_000,
             _ => 10_000,
         });
         let users = count as usize;
         match part {
             Part::Failover => failover::RECOMMENDED.measure(builds, users, self.rounds, table).await,
             Part::FailoverLarge => failover::ONLY_KILLS.measure(builds, 10 * users, 1, table).await,
+            Part::Pages => failover::pages::measure(builds, users, self.capacity.requests_per_s, table).await,
             Part::Capacity => self.capacity.measure(builds, users, table).await,
             Part::Witness => far_witness::measure(builds, table).await,
             Part::Cost => cost::measure(builds, table).await,

@@ -26,6 +26,7 @@ pub(crate) mod network;
 mod observer;
 mod options;
 pub(crate) mod page;
+pub(crate) mod page_script;
 mod page_user;
 mod pbx_faults;
 mod pbx_history;

@@ -20,8 +20,10 @@ use tokio::net::TcpStream;
 use tokio::time::{sleep, timeout};
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
-use tokio_rustls::rustls::pki_types::ServerName;
-use tokio_rustls::rustls::{ClientConfig, RootCertStore};
+use tokio_rustls::rustls::client::Resumption;
+use tokio_rustls::rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
+use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName, UnixTime};
+use tokio_rustls::rustls::{self, ClientConfig, DigitallySignedStruct, RootCertStore, SignatureScheme};
 
 use super::recorder::Recorder;
 use super::{LiveError, network};
@@ -103,6 +105,17 @@ impl PageWay {
         Ok(Self(Arc::new(config).into(), host))
     }
 
+    /// A way that checks no signature. They are half of a client's work for a connection, and real browsers do that work
+    /// on machines of their own.
+    pub fn unchecked(host: Ipv4Addr) -> io::Result<Self> {
+        let config = ClientConfig::builder_with_provider(crypto_provider());
+        let config = config.with_safe_default_protocol_versions().map_err(io::Error::other)?;
+        let mut config = config.dangerous().with_custom_certificate_verifier(Arc::new(Unchecked)).with_no_client_auth();
+        // The other node does not know the tickets of a lost one.
+        config.resumption = Resumption::disabled();
+        Ok(Self(Arc::new(config).into(), host))
+    }
+
     pub fn to(&self, host: Ipv4Addr) -> Self {
         Self(self.0.clone(), host)
     }
@@ -137,6 +150,45 @@ impl PageWay {
     pub async fn json(&self, line: &str, headers: &str, body: &str) -> Option<Value> {
         let Ok((200, body)) = self.send(line, headers, body).await else { return None };
         serde_json::from_str(&body.lines().next_line().await.ok()??).ok()
+    }
+}
+
+/// Accepts any server that signs as the page's certificate does.
+#[derive(Debug)]
+struct Unchecked;
+
+impl ServerCertVerifier for Unchecked {
+    fn verify_server_cert(
+        &self,
+        _: &CertificateDer<'_>,
+        _: &[CertificateDer<'_>],
+        _: &ServerName<'_>,
+        _: &[u8],
+        _: UnixTime,
+    ) -> Result<ServerCertVerified, rustls::Error> {
+        Ok(ServerCertVerified::assertion())
+    }
+
+    fn verify_tls12_signature(
+        &self,
+        _: &[u8],
+        _: &CertificateDer<'_>,
+        _: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, rustls::Error> {
+        Ok(HandshakeSignatureValid::assertion())
+    }
+
+    fn verify_tls13_signature(
+        &self,
+        _: &[u8],
+        _: &CertificateDer<'_>,
+        _: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, rustls::Error> {
+        Ok(HandshakeSignatureValid::assertion())
+    }
+
+    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
+        vec![SignatureScheme::ECDSA_NISTP256_SHA256]
     }
 }
 

@@ -1,24 +1,20 @@
-//! A person who dials and hangs up on the phone page. It sends the requests that the page's scripts send, with the same
-//! time-outs.
+//! A person who dials and hangs up on a simulated phone page.
 
-use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use lyncpin_lab::workload::Shift;
-use serde_json::{Value, json};
-use tokio::io::AsyncBufReadExt;
-use tokio::sync::watch;
-use tokio::time::{Instant, sleep, timeout};
+use serde_json::json;
+use tokio::time::{sleep, timeout};
 
 use super::page::PageWay;
+use super::page_script::PageScript;
 use super::recorder::Recorder;
 use crate::history::{Done, EntryKind, Operation, PAGE_CALL, PageSeen};
 
-const SILENCE: Duration = Duration::from_millis(2_500);
-const SENT_WITHIN: Duration = Duration::from_secs(9);
-const REPORTED_AFTER: Duration = Duration::from_secs(10);
+/// The last call is shown within this time, and a sign-out is answered.
+const SETTLE: Duration = Duration::from_millis(2_500);
 const RETRY: Duration = Duration::from_millis(200);
 /// A node that serves sends its time more often.
 const UNSERVED_US_MIN: u64 = 1_200_000;
@@ -30,9 +26,7 @@ pub struct PageUser {
     /// The header with the token.
     authorization: String,
     recorder: Arc<Recorder>,
-    /// The last time of the node. `None`: there is no connection.
-    time: watch::Sender<Option<String>>,
-    phone: watch::Sender<Value>,
+    script: PageScript,
     served: ServedTimes,
 }
 
@@ -68,8 +62,8 @@ impl PageUser {
         loop {
             if let Some(authorization) = way.sign_in(extension).await {
                 let served = ServedTimes::new(extension, recorder.clone());
-                let (time, phone) = (watch::Sender::default(), watch::Sender::default());
-                return Self { way, extension, authorization, recorder, time, phone, served };
+                let script = PageScript::new(vec![way.clone()], authorization.clone());
+                return Self { way, extension, authorization, recorder, script, served };
             }
             sleep(RETRY).await;
         }
@@ -78,25 +72,17 @@ impl PageUser {
     /// Uses the page until the shift ends, and leaves no call behind.
     pub async fn go_on(self, shift: Shift) {
         self.served.begin();
-        let following = async {
-            loop {
-                // Err: the connection was lost, or its node does not serve.
-                let _ = self.follow().await;
-                self.time.send_replace(None);
-                sleep(RETRY).await;
-            }
-        };
         let calling = async {
             for nth in (0..).take_while(|_| shift.goes_on()) {
                 self.dial(nth).await;
                 shift.pause(PAUSE_MS).await;
                 self.hang_up().await;
             }
-            sleep(SILENCE).await;
+            sleep(SETTLE).await;
             self.hang_up().await;
         };
         tokio::select! {
-            () = following => {}
+            () = self.script.follow(|| self.served.note()) => {}
             () = calling => self.served.note(),
         }
     }
@@ -109,7 +95,7 @@ impl PageUser {
         };
         let _ = timeout(time, reading).await;
         // Err: the person stays signed in, with the page closed.
-        let _ = timeout(SILENCE, self.way.send("DELETE /api/v1/phone/sign-in", &self.authorization, "")).await;
+        let _ = timeout(SETTLE, self.way.send("DELETE /api/v1/phone/sign-in", &self.authorization, "")).await;
     }
 
     /// The numbers of the recent calls. Tries until the phone is ready.
@@ -125,26 +111,10 @@ impl PageUser {
         }
     }
 
-    async fn follow(&self) -> io::Result<()> {
-        let mut silent_at = Instant::now() + SILENCE;
-        let (_, body) = timeout(SILENCE, self.way.send("GET /api/v1/phone/events", &self.authorization, "")).await??;
-        let mut lines = body.lines();
-        while let Some(line) = tokio::time::timeout_at(silent_at, lines.next_line()).await?? {
-            if let Some(time) = line.strip_prefix(": time ") {
-                silent_at = Instant::now() + SILENCE;
-                self.time.send_replace(Some(time.to_owned()));
-                self.served.note();
-            } else if let Some(phone) = line.strip_prefix("data: ") {
-                self.phone.send_replace(serde_json::from_str(phone)?);
-            }
-        }
-        Ok(())
-    }
-
     async fn dial(&self, nth: usize) {
         // No user of Lync dials such a number.
         let (number, start_us) = (format!("19009{}{nth:05}", self.extension % 10), self.recorder.now_us());
-        let result = match self.command(&json!({ "do": "call", "number": format!("tel:+{number}") })).await {
+        let result = match self.script.command(&json!({ "do": "call", "number": format!("tel:+{number}") })).await {
             Some(200) => Done::Ok,
             status => Done::Unknown(format!("HTTP {status:?}")),
         };
@@ -153,35 +123,9 @@ impl PageUser {
     }
 
     async fn hang_up(&self) {
-        let calls = self.phone.borrow()["calls"].as_array().cloned().unwrap_or_default();
+        let calls = self.script.phone()["calls"].as_array().cloned().unwrap_or_default();
         for call in calls {
-            self.command(&json!({ "do": "end", "call": call["id"] })).await;
+            self.script.command(&json!({ "do": "end", "call": call["id"] })).await;
         }
-    }
-
-    /// Returns the final status. `None`: there was none in time.
-    async fn command(&self, command: &Value) -> Option<u16> {
-        let (id, body) = (format!("{}-{}", self.extension, self.recorder.now_us()), command.to_string());
-        let (started_at, mut times) = (Instant::now(), self.time.subscribe());
-        let sending = async {
-            loop {
-                let time = times.wait_for(Option::is_some).await.ok()?.clone()?;
-                let (clock, ms) = time.split_once('.')?;
-                let deadline = ms.parse::<u128>().ok()? + SENT_WITHIN.checked_sub(started_at.elapsed())?.as_millis();
-                let headers = format!(
-                    "{}lyncpin-command-id: {id}\r\nlyncpin-deadline: {clock}.{deadline}\r\n",
-                    self.authorization
-                );
-                let status = tokio::select! {
-                    answer = self.way.send("POST /api/v1/phone/command", &headers, &body) => answer.ok().map(|(status, _)| status),
-                    _ = times.wait_for(Option::is_none) => None,
-                };
-                match status {
-                    None | Some(412 | 502) => sleep(RETRY).await,
-                    status => return status,
-                }
-            }
-        };
-        timeout(REPORTED_AFTER, sending).await.ok().flatten()
     }
 }

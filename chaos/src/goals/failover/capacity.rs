@@ -44,9 +44,9 @@ const SETTING: &str = "[history]\ndays_max = 7\n";
 /// The options of the part `capacity`.
 #[derive(Args, Clone, Debug)]
 pub struct Capacity {
-    /// Speed of the phone system in `capacity`.
+    /// Speed of the phone system in `capacity`, and in two cases of `pages`.
     #[arg(long, default_value_t = 200, value_name = "N", value_parser = clap::value_parser!(u32).range(10..))]
-    requests_per_s: u32,
+    pub requests_per_s: u32,
     /// The faults of `capacity`.
     #[arg(long, value_enum, value_delimiter = ',', default_values_t = Fault::value_variants().to_vec())]
     faults: Vec<Fault>,

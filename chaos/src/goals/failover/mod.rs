@@ -1,7 +1,9 @@
 //! The times that users notice when their node is lost: of a command, of a new call, and of a call's end.
 
 pub mod capacity;
+mod crowd;
 mod page;
+pub mod pages;
 mod requests;
 mod site;
 

@@ -35,11 +35,16 @@ struct Served {
 }
 
 impl Requests {
-    /// Waits until the nodes send nothing more, and counts from then on.
-    pub async fn when_quiet(pbx: &PbxLab) -> Result<Self> {
+    /// Counts from now on.
+    pub async fn begin(pbx: &PbxLab) -> Result<Self> {
         let pbx = PbxControl::at(pbx.control_address().context("the phone system has no control port")?);
         let last_seq = pbx.history_end().await?;
-        let mut before = Self { pbx, last_seq, began_ms: None, served: Vec::new() };
+        Ok(Self { pbx, last_seq, began_ms: None, served: Vec::new() })
+    }
+
+    /// Waits until the nodes send nothing more, and counts from then on.
+    pub async fn when_quiet(pbx: &PbxLab) -> Result<Self> {
+        let mut before = Self::begin(pbx).await?;
         before.read_until_quiet(PATIENCE).await?;
         Ok(Self { began_ms: None, served: Vec::new(), ..before })
     }
@@ -58,7 +63,7 @@ impl Requests {
         }
     }
 
-    async fn read(&mut self) -> Result<()> {
+    pub async fn read(&mut self) -> Result<()> {
         for entry in self.pbx.history(self.last_seq).await? {
             self.last_seq = entry.seq;
             let after_ms = entry.ms - *self.began_ms.get_or_insert(entry.ms);
@@ -79,6 +84,12 @@ impl Requests {
     /// The services that name one of these phones. A MonitorStop names none.
     pub fn count_for(&self, phones: &BTreeSet<String>) -> usize {
         self.served.iter().filter_map(|served| served.phone.as_ref()).filter(|phone| phones.contains(*phone)).count()
+    }
+
+    /// The calls that were dialled at this phone.
+    pub fn calls_from(&self, phone: &str) -> usize {
+        let is_call = |served: &&Served| matches!(served.name, "MakeCall" | "ConsultationCall");
+        self.served.iter().filter(is_call).filter(|served| served.phone.as_deref() == Some(phone)).count()
     }
 
     /// The time until the serving node had a monitor, and then a snapshot, of this many phones. NaN if it never had.
