@@ -114,6 +114,7 @@ def phone_page() -> list[Job]:
         *whole,
         suite("phone_page", "", "steps.py", is_usual=not IS_LONG),
         suite("phone_page", "failover", "failover.py"),
+        suite("phone_page", "upgrade", "upgrade.py", is_usual=False),
     ]
 
 
