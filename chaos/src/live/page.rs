@@ -210,13 +210,15 @@ pub async fn count_sessions(lists: Vec<Command>, recorder: Arc<Recorder>, shift:
         sleep(COUNT_EVERY).await;
         let Ok(Ok(output)) = timeout(COUNT_EVERY, lists[turn].kill_on_drop(true).output()).await else { continue };
         let Ok(listed) = serde_json::from_slice::<Value>(&output.stdout) else { continue };
-        let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
+        // During an upgrade, a node of 0.9.0 has a session of its own beside the phone's watch.
+        let mut counts: BTreeMap<&str, [usize; 2]> = BTreeMap::new();
         let sessions = listed.get("sessions").unwrap_or(&listed).as_array().into_iter().flatten();
         for session in sessions.filter(|session| session["client"] == "phone_page") {
-            *counts.entry(session["device"].as_str().unwrap_or_default()).or_default() += 1;
+            let is_watch = session["id"].as_str().is_some_and(|id| id.starts_with("watch-"));
+            counts.entry(session["device"].as_str().unwrap_or_default()).or_default()[usize::from(is_watch)] += 1;
         }
-        for (user, count) in counts {
-            recorder.add(EntryKind::Page(PageSeen::Sessions { user: user.to_owned(), count }));
+        for (user, [former, watches]) in counts {
+            recorder.add(EntryKind::Page(PageSeen::Sessions { user: user.to_owned(), count: former.max(watches) }));
         }
     }
 }
