@@ -8,8 +8,8 @@ use lyncpin_people::accounts::phone_problem::{PhoneError, PhoneErrorCode};
 use lyncpin_protocol::csta::Failure;
 use lyncpin_protocol::id::Timestamp;
 
-use crate::PhonePage;
 use crate::commands::PhoneCommandError;
+use crate::{PhonePage, USER_AGENT};
 
 /// A program that dials needs no sign-in for this long. A page borrows its phone too, until the scheduler has assigned it.
 const LOAN_MS: u64 = 60_000;
@@ -49,7 +49,10 @@ impl PhonePage {
                 Some(problem) => problem,
                 None => return Ok(Some(session)),
             },
-            Err(Absent::Taken) => PhoneErrorCode::PhoneTaken,
+            Err(Absent::Taken) => {
+                self.node.record_taken_phone(phone, USER_AGENT);
+                PhoneErrorCode::PhoneTaken
+            }
             Err(Absent::Starting) if self.link_of(phone).is_none() => PhoneErrorCode::PhoneUnreachable,
             Err(Absent::Starting) if self.node.is_full() && self.node.peers.is_none() => PhoneErrorCode::TooManyPhones,
             Err(Absent::Starting) => return Ok(None),

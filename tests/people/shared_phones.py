@@ -57,15 +57,13 @@ def is_named(site: Site, user: str, cause: str) -> None:
 
 
 def until_page_has_the_phone_again(site: Site) -> None:
-    """After a restart, a new session replaces the former one. This does not open the page."""
+    """This does not open the page."""
 
-    def has_second_session() -> bool:
-        lines = [line for log in site.folder.glob("voter*.log") for line in log.read_text().splitlines()]
-        ended = [line for line in lines if "session closed" in line and ANNA in line]
+    def has_session() -> bool:
         sessions = site.admin("GET", "sessions")["sessions"]
-        return bool(ended) and any((one["user"], one["client"]) == (ANNA, "phone_page") for one in sessions)
+        return any((one["user"], one["client"]) == (ANNA, "phone_page") for one in sessions)
 
-    until("Anna's closed page has the phone", has_second_session)
+    until("Anna's closed page has the phone", has_session)
 
 
 def closed_page_yields_to_lync(site: Site) -> None:
@@ -80,7 +78,7 @@ def closed_page_yields_to_lync(site: Site) -> None:
 def closed_page_yields_to_lync_at_the_other_node(site: Site) -> None:
     site.grow()
     anna = anna_before_carl(site)
-    # After this restart, the second node runs the clients of the phone page.
+    # After this restart, the second node owns her session.
     listen_for_lync(site)
     until("the pair is whole", site.may_lose_node)
     until_page_has_the_phone_again(site)

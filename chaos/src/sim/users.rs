@@ -5,8 +5,8 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_lab::client::{FLOWS_MAX, FrontEnd, FrontEndOptions, RccUser, Spread, Unanswered, UserOptions};
 use lyncpin_core::people::user_index::Appearance;
+use lyncpin_lab::client::{FLOWS_MAX, FrontEnd, FrontEndOptions, RccUser, Spread, Unanswered, UserOptions};
 use lyncpin_protocol::csta::{ConnectionId, LocalState, Service};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, DuplexStream, duplex, split};
 use tokio::sync::mpsc;

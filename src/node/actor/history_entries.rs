@@ -17,17 +17,16 @@ const TEXT_CHARS_MAX: usize = 64;
 
 impl Node {
     pub(crate) fn record_refusal(&self, user: &str, reason: &str, invite: &Message) {
-        self.record_refusal_as("the sign-in was refused", user, reason, invite);
+        self.record_refusal_as("the sign-in was refused", user, reason, &line_of(invite));
     }
 
-    pub(crate) fn record_refusal_as(&self, text: &str, user: &str, reason: &str, invite: &Message) {
+    pub(crate) fn record_refusal_as(&self, text: &str, user: &str, reason: &str, line: &str) {
         let cut = |text: &str| text.chars().take(TEXT_CHARS_MAX).collect();
-        let line = line_of(invite);
-        let name = (self.name_of)(&line);
+        let name = (self.name_of)(line);
         self.history.count(Figure::Refusal, 1);
         self.history.record(Entry {
             user: cut(user),
-            number: cut(&line),
+            number: cut(line),
             name,
             reason: reason.to_owned(),
             ..Entry::problem(Kind::Refusal, text)

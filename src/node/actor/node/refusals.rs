@@ -7,16 +7,24 @@ use std::sync::{Arc, OnceLock, Weak};
 
 use futures_util::future::BoxFuture;
 use lyncpin_core::attempts::{AllFailed, Attempts, Repeats};
+use lyncpin_core::dialog::refusal::Refusal;
 use lyncpin_core::people::user_index::Appearance;
 use lyncpin_core::session::Session;
 use lyncpin_protocol::csta::{Failure, Payload, Service, decode};
 use lyncpin_protocol::id::Timestamp;
 use lyncpin_protocol::sip::Message;
 use parking_lot::Mutex;
+use tracing::warn;
+
+use super::Node;
+use crate::actor::record::WATCHES;
+use crate::trace::masked;
 
 const RETAINED_MAX: usize = 256;
 /// Limit for a text that a client has sent.
 const TEXT_BYTES_MAX: usize = 256;
+
+const REPEATED_AFTER_MS: u64 = 600_000;
 
 /// Frees the phone of this entry if only closed phone pages have it. False: it stays taken.
 type FreePhone = Box<dyn Fn(Appearance) -> BoxFuture<'static, bool> + Send + Sync>;
@@ -75,6 +83,39 @@ impl Refusals {
     /// Newest first.
     pub fn latest(&self) -> Vec<RefusedSignIn> {
         self.retained.lock().iter().cloned().collect()
+    }
+}
+
+impl Node {
+    /// The cause of a refusal, if this user has the phone.
+    pub(crate) fn phone_user(&self, holder: &str, is_at_page: bool) -> String {
+        let (name, address) = ((self.name_of)(holder), holder.trim_start_matches("sip:"));
+        let who = if name.is_empty() { address.to_owned() } else { format!("{name} ({address})") };
+        format!("the phone is used by {who} {}", if is_at_page { "on the phone page" } else { "in Lync" })
+    }
+
+    /// Lists, counts and logs a refusal because another user has the phone.
+    pub(crate) fn record_phone_in_use(&self, phone: &Appearance, line: &str, agent: &str, cause: String) {
+        let (user, reason) = (&phone.sip, Refusal::StationInUseByAnotherUser.name());
+        self.counters.count("sign_in_refused", reason);
+        self.record_refusal_as(&format!("the sign-in was refused: {cause}"), user, reason, line);
+        warn!(%user, device = masked(&phone.device), reason, cause, "sign-in refused");
+        let at = self.clock.now();
+        self.refusals.push(RefusedSignIn { at, user: cut(user), line: cut(line), reason, cause, agent: cut(agent) });
+    }
+
+    /// The same for a page or a program. A page asks again each second, so an unchanged refusal is seldom repeated.
+    pub fn record_taken_phone(&self, phone: &Appearance, agent: &str) {
+        let claim = phone.station_claim();
+        let Some(claimant) = self.records.store().claimant(&claim) else { return };
+        let Some(holder) = claimant.claims.holder(&claim) else { return };
+        let (user, cause) = (cut(&phone.sip), self.phone_user(holder, claimant.key.starts_with(WATCHES)));
+        let now = self.clock.now();
+        let is_listed =
+            |one: &RefusedSignIn| one.user == user && one.cause == cause && now.ms_from(one.at) < REPEATED_AFTER_MS;
+        if !self.refusals.retained.lock().iter().any(is_listed) {
+            self.record_phone_in_use(phone, &phone.line, agent, cause);
+        }
     }
 }
 

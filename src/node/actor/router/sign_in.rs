@@ -259,7 +259,7 @@ fn finish_sign_in(
     if done.is_err() {
         node.routes.sign_ins(|sign_ins| sign_ins.remove(&session.id));
     }
-    let client = if is_taken_by_page(node, &done) { "on the phone page" } else { "in Lync" };
+    let is_at_page = is_taken_by_page(node, &done);
     match done {
         Ok(version) => {
             let Some(sessions) = node.sessions.get() else { return };
@@ -283,9 +283,7 @@ fn finish_sign_in(
             }
         }
         Err(CommitRefused::Refused(StoreRefusal::Claimed { claim, holder, .. })) if claim.starts_with(STATION) => {
-            let (name, address) = ((node.name_of)(&holder), holder.trim_start_matches("sip:"));
-            let who = if name.is_empty() { address.to_owned() } else { format!("{name} ({address})") };
-            refuse_phone_in_use(node, flow, session, (open, &invite), &format!("the phone is used by {who} {client}"));
+            refuse_phone_in_use(node, flow, session, (open, &invite), node.phone_user(&holder, is_at_page));
         }
         // A copy of this INVITE was committed first, on another flow or at another node. This copy gets the
         // recorded answer.
@@ -307,18 +305,14 @@ fn refuse_phone_in_use(
     flow: &FlowHandle,
     session: &Session,
     (open, invite): (&OpenRequest, &Message),
-    cause: &str,
+    cause: String,
 ) {
     let refusal = Refusal::StationInUseByAnotherUser;
-    let reason = refusal.name();
     let config = node.session_config.load();
     let cx = Context { config: &config, now: node.clock.now() };
     let user = session.appearance.sip.clone();
-    node.counters.count("sign_in_refused", reason);
-    node.refusals.add(cx.now, &user, reason, invite, cause.to_owned());
-    node.record_refusal_as(&format!("the sign-in was refused: {cause}"), &user, reason, invite);
-    let device = masked(&session.appearance.device);
-    warn!(user = %user, device, reason, cause, "sign-in refused");
+    let agent = invite.headers.get("User-Agent").unwrap_or_default();
+    node.record_phone_in_use(&session.appearance, &line_of(invite), agent, cause);
     if let SignIn::Refused { response, .. } = refuse(cx, open, refusal, user) {
         flow.outgoing.push(response.to_bytes());
     }
