@@ -19,7 +19,7 @@ use serde::{Deserialize, Serialize};
 
 use super::command::{CommandResult, KnownCommand};
 use super::config::SessionConfig;
-use super::effect::{Effect, EndReason};
+use super::effect::{Effect, EndReason, Note};
 use super::shown::{CallDetails, FailedCall};
 use super::{Context, Session};
 use crate::people::appearance::Appearance;
@@ -51,6 +51,8 @@ impl Assignment {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Control {
+    /// When the user got the phone.
+    pub(super) began: Timestamp,
     /// `None`: the user is signed in.
     pub lent_until: Option<Timestamp>,
     /// The phone's calls and settings have been read once.
@@ -82,9 +84,9 @@ impl Session {
     /// A new watch. `random` makes its id unique. `None`: the assignment needs none.
     pub fn watch(random: u64, assignment: Assignment, link: String, now: Timestamp) -> Option<Self> {
         let (appearance, control) = match assignment {
-            Assignment::SignedIn(appearance) => (appearance, Some(Control::default())),
+            Assignment::SignedIn(appearance) => (appearance, Some(Control { began: now, ..Control::default() })),
             Assignment::Lent(appearance, until) if until > now => {
-                (appearance, Some(Control { lent_until: Some(until), ..Control::default() }))
+                (appearance, Some(Control { began: now, lent_until: Some(until), ..Control::default() }))
             }
             Assignment::Watched(appearance) => (appearance, None),
             Assignment::Lent(..) | Assignment::Unwanted => return None,
@@ -101,14 +103,19 @@ impl Session {
     /// A watch for a node that begins to serve alone, and so cannot continue this one. It has the ids of the last
     /// commands, because their copies may still arrive. `None`: there are none.
     pub fn successor(&self, random: u64) -> Option<Self> {
-        let Control { lent_until, commands, .. } = self.control.as_deref().filter(|one| !one.commands.is_empty())?;
+        let Control { began, lent_until, commands, .. } =
+            self.control.as_deref().filter(|one| !one.commands.is_empty())?;
         let closed = |known: &KnownCommand| KnownCommand {
             result: known.result.clone().or(Some(CommandResult::Unknown)),
             placing: None,
             ..*known
         };
-        let control =
-            Control { lent_until: *lent_until, commands: commands.iter().map(closed).collect(), ..Control::default() };
+        let control = Control {
+            began: *began,
+            lent_until: *lent_until,
+            commands: commands.iter().map(closed).collect(),
+            ..Control::default()
+        };
         let watch = Self::watch(random, Assignment::Watched(self.appearance.clone()), self.link.clone(), self.began)?;
         Some(Self { control: Some(Box::new(control)), ..watch })
     }
@@ -178,7 +185,8 @@ impl Session {
         }
         self.set_appearance(cx, appearance, effects);
         let is_new = self.control.is_none();
-        self.control.get_or_insert_default().lent_until = lent_until;
+        self.control.get_or_insert_with(|| Box::new(Control { began: cx.now, ..Control::default() })).lent_until =
+            lent_until;
         if is_new {
             self.pbx.forget_last_reading();
             self.on_read_settings(cx, effects);
@@ -194,7 +202,10 @@ impl Session {
         for waiting in std::mem::take(&mut self.waiting) {
             self.refuse_as_late(cx, &waiting, effects);
         }
-        self.control = None;
+        if let Some(control) = self.control.take().filter(|control| control.lent_until.is_none()) {
+            effects
+                .push(Effect::Note(Note::SignedOut { phone: Box::new(self.appearance.clone()), began: control.began }));
+        }
         self.replay_early(cx, effects);
     }
 

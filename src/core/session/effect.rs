@@ -121,6 +121,8 @@ pub enum Note {
     RefusedHere { service: &'static str },
     /// Result of a command whose answer was lost with its link or its node.
     Resolved { service: &'static str, resolution: &'static str },
+    /// The user of a watch is no longer signed in to the phone page with this entry.
+    SignedOut { phone: Box<Appearance>, began: Timestamp },
     /// The client is answered with this error. Questions have no such note.
     CommandFailed { service: Box<Service>, error: CommandError },
 }
@@ -152,6 +154,7 @@ impl Note {
             Self::BadBody => "bad_body",
             Self::RefusedHere { .. } => "refused_here",
             Self::Resolved { .. } => "settled",
+            Self::SignedOut { .. } => "signed_out",
             Self::CommandFailed { .. } => "command_failed",
         }
     }

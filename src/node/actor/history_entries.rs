@@ -1,6 +1,7 @@
 //! The actors' entries in the history, in plain words.
 
 use lyncpin_core::dialog::profile::Profile;
+use lyncpin_core::people::user_index::Appearance;
 use lyncpin_core::session::Session;
 use lyncpin_core::session::effect::EndReason;
 use lyncpin_protocol::id::Timestamp;
@@ -35,19 +36,19 @@ impl Node {
 
     pub(crate) fn record_sign_in(&self, session: &Session, profile: Profile) {
         let text = format!("signed in with {}, link {}", profile.product(), session.link);
-        self.history.record(of_session(session, Entry::new(Kind::Session, text)));
+        self.history.record(of_phone(&session.appearance, Entry::new(Kind::Session, text)));
     }
 
     pub(crate) fn record_refused_phone(&self, session: &Session, cause: &str) {
         let entry = Entry::problem(Kind::Session, format!("the phone {cause}"));
-        self.history.record(of_session(session, Entry { reason: Entry::PHONE_REFUSED.to_owned(), ..entry }));
+        self.history.record(of_phone(&session.appearance, Entry { reason: Entry::PHONE_REFUSED.to_owned(), ..entry }));
     }
 
-    pub(crate) fn record_session_end(&self, session: &Session, reason: EndReason) {
-        let text = format!("{}, {}", reason.description(), after(session.began, self.clock.now()));
+    pub(crate) fn record_session_end(&self, phone: &Appearance, began: Timestamp, reason: EndReason) {
+        let text = format!("{}, {}", reason.description(), after(began, self.clock.now()));
         let is_problem = matches!(reason, EndReason::NeverConfirmed | EndReason::RouteLost);
         let entry = Entry { is_problem, reason: reason.name().to_owned(), ..Entry::new(Kind::Session, text) };
-        self.history.record(of_session(session, Entry { began_ms: Some(session.began.0), ..entry }));
+        self.history.record(of_phone(phone, Entry { began_ms: Some(began.0), ..entry }));
     }
 
     /// Records a takeover, and keeps it as the last one.
@@ -83,8 +84,8 @@ impl Node {
     }
 }
 
-fn of_session(session: &Session, entry: Entry) -> Entry {
-    Entry { user: session.appearance.sip.clone(), device: session.appearance.device.clone(), ..entry }
+fn of_phone(phone: &Appearance, entry: Entry) -> Entry {
+    Entry { user: phone.sip.clone(), device: phone.device.clone(), ..entry }
 }
 
 /// "after 3 min 12 s"

@@ -4,7 +4,7 @@ use std::sync::atomic::Ordering;
 
 use lyncpin_core::attempts::Repeats;
 use lyncpin_core::session::Session;
-use lyncpin_core::session::effect::Note;
+use lyncpin_core::session::effect::{EndReason, Note};
 use lyncpin_core::session::input::Input;
 use lyncpin_cti::LinkFailed;
 use lyncpin_protocol::csta::{Outcome, Service};
@@ -78,6 +78,9 @@ impl SessionActor {
     pub(super) fn note(&mut self, note: &Note) {
         if let Note::CommandFailed { service, error } = note {
             return self.node.record_failed_service(&self.session, service, error);
+        }
+        if let Note::SignedOut { phone, began } = note {
+            return self.node.record_session_end(phone, *began, EndReason::SignedOut);
         }
         let name = note.name();
         if let Note::RefusedHere { service } = note {

@@ -455,7 +455,7 @@ impl SessionActor {
         if self.session.is_lync() {
             info!(session = %self.session.id, user = %self.session.appearance.sip, reason = reason.name(), "session closed");
             self.node.counters.count("session_end", reason.name());
-            self.node.record_session_end(&self.session, reason);
+            self.node.record_session_end(&self.session.appearance, self.session.began, reason);
         }
         self.is_over = true;
         self.open_queries = OpenQueries::default();
