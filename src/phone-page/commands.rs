@@ -27,6 +27,8 @@ use crate::view::PhoneCommand;
 
 /// A command is sent to the phone system within this time, or never. The page reports it one second later.
 pub(super) const SEND_TIMEOUT_MS: u64 = 9_000;
+/// A command waits this long for the lease, which a node may lack for a moment after the other one has failed.
+const ELECTION_MAX: Duration = Duration::from_millis(500);
 const RETRY_AFTER: Duration = Duration::from_millis(100);
 /// Longest number, address or digits in a command.
 const TEXT_BYTES_MAX: usize = 256;
@@ -137,7 +139,7 @@ impl PhonePage {
 
         let mut result = Err(PhoneCommandError::Late);
         while !self.time_until(deadline).is_zero() {
-            if self.time().is_some() {
+            if self.until_serving(ELECTION_MAX).await {
                 result = self.carry_out(Attempt { user, id: &id, deadline }, &action).await;
             }
             if given.is_some() || result != Err(PhoneCommandError::Late) {

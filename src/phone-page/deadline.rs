@@ -7,10 +7,11 @@ use std::time::Duration;
 
 use lyncpin_protocol::id::Timestamp;
 use serde::Deserialize;
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 
 use crate::PhonePage;
 
+const LEASE_POLL: Duration = Duration::from_millis(5);
 const CHECK_EVERY: Duration = Duration::from_millis(250);
 /// A longer interval between two checks means that the process was frozen.
 const FROZEN_AFTER_MS: u64 = 1_000;
@@ -65,6 +66,17 @@ impl PhonePage {
         let former_clock = *self.former_clock.lock();
         let serves = self.node.may_act() && !(former_clock.is_some() && self.node.is_draining());
         serves.then(|| NodeTime { clock: former_clock.unwrap_or(0), at: self.node.clock.now() })
+    }
+
+    /// Returns whether this node serves by the end of the wait. Only one of thousands of pages polls the lease.
+    pub(super) async fn until_serving(&self, within: Duration) -> bool {
+        let polling = async {
+            let _turn = self.awaiting_lease.lock().await;
+            while self.time().is_none() {
+                sleep(LEASE_POLL).await;
+            }
+        };
+        self.time().is_some() || timeout(within, polling).await.is_ok()
     }
 
     pub(super) async fn follow_freezes(&self) -> ! {

@@ -162,6 +162,8 @@ pub struct PhonePage {
     pages: OpenPages,
     unreviewed: Unreviewed,
     freezes: Mutex<Freezes>,
+    /// See [`Self::until_serving`].
+    awaiting_lease: tokio::sync::Mutex<()>,
     /// The name of the other node's clock, if that node runs the phone page of 0.9.0.
     former_clock: Mutex<Option<u32>>,
     itself: Weak<Self>,
@@ -208,6 +210,7 @@ impl PhonePage {
             pages: OpenPages::default(),
             unreviewed: Unreviewed::default(),
             freezes: Mutex::default(),
+            awaiting_lease: tokio::sync::Mutex::default(),
             former_clock: Mutex::default(),
             itself: itself.clone(),
             states: users.states.clone(),

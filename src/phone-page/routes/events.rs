@@ -32,8 +32,6 @@ use crate::view::{PhoneStatus, PhoneView};
 
 /// The comment is sent after this time without a change, so that a page notices a lost node.
 const SILENCE: Duration = Duration::from_millis(500);
-/// The shorter `SILENCE` that applies while this node does not serve, which usually ends within a second.
-const SILENCE_NOT_SERVING: Duration = Duration::from_millis(50);
 /// Least interval between two checks for what changes without a notice: the sign-in, the people, and passing states.
 const CHECK_EVERY: Duration = Duration::from_millis(900);
 /// While a page is open, the settings that can be changed at the phone are read this often.
@@ -93,11 +91,17 @@ impl Following {
                 }
             }
         };
+        let silence = async {
+            match page.time() {
+                Some(_) => sleep(SILENCE).await,
+                None => _ = page.until_serving(SILENCE).await,
+            }
+        };
         tokio::select! {
             biased;
             _ = self.changes.changed() => Wake::Phone,
             () = people => Wake::People,
-            () = sleep(if page.time().is_some() { SILENCE } else { SILENCE_NOT_SERVING }) => Wake::Silence,
+            () = silence => Wake::Silence,
         }
     }
 
