@@ -49,8 +49,9 @@ def link(office: Office, *arguments: str | Path) -> list[str | Path]:
     return [PROGRAM, "link", "--config", office.services.files[office.front_end.node], *arguments]
 
 
-def accepts(office: Office) -> Any:
-    done = subprocess.run(link(office, "test", B, C, D, "--yes", "--json"), check=False, capture_output=True, text=True)
+def accepts(office: Office, third: str = D) -> Any:
+    command = link(office, "test", B, C, third, "--yes", "--json")
+    done = subprocess.run(command, check=False, capture_output=True, text=True)
     view = json.loads(done.stdout)
     assert done.returncode == (not view["has_passed"]), done
     return view
@@ -85,9 +86,17 @@ def acceptance(office: Office) -> None:
 
 
 def acceptance_passes(office: Office) -> None:
-    view = accepts(office)
+    """The third phone's page is open, and keeps its session. The other phones are given back."""
+
+    def controlled() -> list[str]:
+        return [one["id"] for one in office.admin("GET", "sessions")["sessions"] if one["client"] == "phone_page"]
+
+    before = controlled()
+    view = accepts(office, third=A)
     assert view["has_passed"] and not named(view, "fails", "not_tried"), view
     assert "do not disturb" in named(view, "accepted"), view
+    until("only the page controls a phone", lambda: controlled() == before)
+    assert before
 
 
 def acceptance_finds_empty_snapshots(office: Office) -> None:
