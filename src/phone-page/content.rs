@@ -14,9 +14,6 @@ use crate::PhonePage;
 use crate::own_session::is_usable;
 use crate::view::{FailedCallView, PhoneCallState, PhoneCallView, PhoneStatus, PhoneView};
 
-/// A failed call is shown for this long, because it may end at once.
-const FAILURE_SHOWN_MS: u64 = 10_000;
-
 /// The commands of the page, each with the service that it needs.
 const COMMANDS: [(&str, &str); 15] = [
     ("call", "makeCall"),
@@ -100,8 +97,7 @@ impl PhonePage {
             [IMMEDIATE, BUSY, NO_ANSWER].map(|types| session.forwarding(types).map(str::to_owned));
         view.is_do_not_disturb = session.is_do_not_disturb;
         view.has_voicemail = control.has_voicemail;
-        let failed = control.failed.clone().filter(|call| self.node.clock.now().ms_from(call.at) < FAILURE_SHOWN_MS);
-        view.failed = failed.map(|FailedCall { id, party, typed, cause, .. }| FailedCallView {
+        view.failed = control.failed.clone().map(|FailedCall { id, party, typed, cause, .. }| FailedCallView {
             id,
             name: self.name_of_party(&view.user, &party, typed.as_deref()),
             number: typed.unwrap_or(party),

@@ -64,7 +64,7 @@ pub struct Control {
     pub has_voicemail: bool,
     /// After each step, it has the keys of [`Session::calls`].
     pub(super) calls: BTreeMap<String, CallDetails>,
-    /// The last outgoing call that has failed. It may have ended at once.
+    /// The last outgoing call, for some seconds after it has failed.
     pub failed: Option<FailedCall>,
     /// Oldest first.
     pub(super) commands: Vec<KnownCommand>,

@@ -368,7 +368,14 @@ impl Session {
         let pending = self.pending_commands.iter().map(|pending| pending.answer_by);
         let waiting = self.waiting.iter().map(|waiting| waiting.until);
         let of_client = self.client.as_deref().map(LyncClient::deadline);
-        pending.chain(waiting).chain(of_client).chain(self.pbx.deadline()).min().unwrap_or(Timestamp(u64::MAX))
+        let of_control = self.control.as_deref().and_then(Control::deadline);
+        pending
+            .chain(waiting)
+            .chain(of_client)
+            .chain(of_control)
+            .chain(self.pbx.deadline())
+            .min()
+            .unwrap_or(Timestamp(u64::MAX))
     }
 
     /// Continues after a restart or a takeover, from the record alone. Requests without a response are sent

@@ -19,6 +19,9 @@ pub const IMMEDIATE: [&str; 3] = ["forwardImmediate", "forwardImmExt", "forwardI
 pub const BUSY: [&str; 3] = ["forwardBusy", "forwardBusyExt", "forwardBusyInt"];
 pub const NO_ANSWER: [&str; 3] = ["forwardNoAns", "forwardNoAnsExt", "forwardNoAnsInt"];
 
+/// A failed call stays in the record for this long, because it may end at once.
+const FAILURE_SHOWN_MS: u64 = 10_000;
+
 /// ```text
 /// Dialling ─▶ Ringing ─┐
 ///    └──▶ Failed       ├─▶ Talking ◀──▶ Held
@@ -230,8 +233,16 @@ impl Control {
         details.placed = Some(placed);
     }
 
+    /// When the failed call is no longer shown.
+    pub(super) fn deadline(&self) -> Option<Timestamp> {
+        Some(self.failed.as_ref()?.at.after_ms(FAILURE_SHOWN_MS))
+    }
+
     /// Call it after each step.
     pub(super) fn note_calls(&mut self, line: &str, calls: &Calls, now: Timestamp) {
+        if self.deadline().is_some_and(|deadline| deadline <= now) {
+            self.failed = None;
+        }
         self.calls.retain(|id, _| calls.contains(id));
         for (id, call) in &calls.0 {
             let details = self.calls.entry(id.clone()).or_insert_with(|| CallDetails::from_state(line, call));

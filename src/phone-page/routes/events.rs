@@ -114,7 +114,7 @@ impl Following {
         self.checked = Instant::now();
         page.pages.touch(user);
         let is_poll_due = self.polled.is_none_or(|at| at.elapsed() >= POLL_EVERY);
-        let is_passing = |view: &PhoneView| view.status != PhoneStatus::Ready || view.failed.is_some();
+        let is_passing = |view: &PhoneView| view.status != PhoneStatus::Ready;
         let mut events = String::new();
         if wake == Wake::Phone || is_poll_due || self.shown.as_ref().is_none_or(is_passing) {
             let view = Some(page.draw(user));

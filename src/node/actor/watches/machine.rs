@@ -44,7 +44,7 @@ pub struct Watches {
     /// Until then, the watches that this node has taken over must stay as they are.
     has_all_users: bool,
     /// The watch of each phone, and what it serves now.
-    present: HashMap<u64, (SessionId, Assignment)>,
+    present: BTreeMap<u64, (SessionId, Assignment)>,
     phone_of_watch: HashMap<SessionId, u64>,
     /// Phones that may need a step, and since when.
     unsettled: BTreeMap<u64, Timestamp>,
