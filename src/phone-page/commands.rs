@@ -336,3 +336,30 @@ fn services_for(session: &Session, command: &PhoneCommand) -> Result<Vec<Service
         | PhoneCommand::Refresh => return Ok(Vec::new()),
     }])
 }
+
+#[cfg(test)]
+mod tests {
+    use lyncpin_core::people::user_index::Appearance;
+    use lyncpin_core::session::control::Assignment;
+    use lyncpin_protocol::id::Timestamp;
+
+    use super::{PhoneCommand, Service, Session, services_for};
+
+    #[test]
+    fn ending_a_forwarding_names_the_immediate_types_that_are_on() {
+        let signed_in = Assignment::SignedIn(Appearance::new("sip:anna@contoso.com", "tel:+14255550101", "5101"));
+        let mut session = Session::watch(1, signed_in, "pbx".to_owned(), Timestamp(0)).unwrap();
+        let stop = |session: &Session| services_for(session, &PhoneCommand::Forward { number: None }).unwrap();
+        let off = |kind: &str| Service::SetForwarding {
+            device: "tel:+14255550101".to_owned(),
+            forwarding_type: kind.to_owned(),
+            activate: false,
+            to: None,
+        };
+        assert_eq!(stop(&session), [off("forwardImmediate")]);
+
+        let are_on = ["forwardImmInt", "forwardImmExt", "forwardBusyExt"];
+        session.control.as_mut().unwrap().forwardings = are_on.map(|kind| (kind.to_owned(), None)).into();
+        assert_eq!(stop(&session), ["forwardImmExt", "forwardImmInt"].map(off));
+    }
+}
