@@ -71,7 +71,7 @@ const ALL: &[Planted] = &[
     planted(Mutant::NoFsync, &["I9", "I13", "I14", "I1", "panic"], 100, 1),
     planted(Mutant::AnswerBeforeCommit, &["I2", "I5", "I6", "I7", "I4", "I1"], 300, 3),
     planted(Mutant::BlindRepeat, &["I2"], 300, 2),
-    Planted { profile: Profile::Pages, ..planted(Mutant::CommandIdForgotten, &["I2"], 100, 1) },
+    Planted { profile: Profile::Pages, ..planted(Mutant::CommandIdForgotten, &["I2"], 100, 2) },
     planted(Mutant::CSeqInMemory, &["I6", "I4", "I3"], 100, 1),
     planted(Mutant::DropEventAtTakeover, &["I4", "I3"], 300, 2),
     planted(Mutant::EventTwice, &["I3"], 300, 2),

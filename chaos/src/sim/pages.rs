@@ -169,12 +169,18 @@ impl World {
     /// Dials once more after all repairs. It must succeed.
     pub(super) async fn prove_page(self: Rc<Self>, page: Rc<Page>) {
         self.pbx.hang_up(device(page.number));
+        // Until the PBX's task has run, all views still agree on the former calls.
+        sleep(LOOK).await;
         self.clone().compare(Duration::from_millis(SENT_WITHIN_MS)).await;
         self.give(&page, page.dial(), SENT_WITHIN_MS).await;
     }
 
-    /// The nodes whose copy of the record differs from the PBX's calls.
+    /// The nodes whose copy of the record differs from the PBX's calls. After an unsteady quorum a node stays alone for as
+    /// long as I4 allows, so pages are compared only when both have rejoined. The last comparison of a run follows that.
     pub(super) fn page_differences(&self, page: &Page) -> Vec<Difference> {
+        if DATA.into_iter().any(|machine| self.gateways.node(machine).is_none_or(|node| node.serves_alone)) {
+            return Vec::new();
+        }
         let list = |calls: BTreeMap<String, &str>| Vec::from_iter(calls.iter().map(|(id, own)| format!("{id} {own}")));
         let pbx = list(self.pbx.calls_of(&device(page.number)));
         let differs = |machine| {
