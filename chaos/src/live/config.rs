@@ -159,9 +159,14 @@ pub fn cluster_tls(node: u32) -> String {
     format!("[cluster.tls]\ncert = \"voters-{node}.pem\"\nkey = \"voters-{node}.key\"\nca = \"voters-ca.pem\"\n")
 }
 
+/// Of the kind that the product creates.
+pub(super) fn new_key() -> Result<KeyPair, rcgen::Error> {
+    KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)
+}
+
 /// Creates `NAME-ca.pem`, and `NAME-1.pem` with its key for each node.
 pub fn certificates(folder: &Path, name: &str, count: u32) -> Result<(), LiveError> {
-    let ca_key = KeyPair::generate()?;
+    let ca_key = new_key()?;
     fs::write(folder.join(format!("{name}-ca.pem")), authority().self_signed(&ca_key)?.pem())?;
     fs::write(folder.join(format!("{name}-ca.key")), ca_key.serialize_pem())?;
     let issuer = Issuer::new(authority(), ca_key);
@@ -196,7 +201,7 @@ fn leaf(
     issuer: &Issuer<'_, KeyPair>,
     validity: Validity,
 ) -> Result<(), LiveError> {
-    let key = KeyPair::generate()?;
+    let key = new_key()?;
     let mut params = CertificateParams::new(vec![format!("node-{node}.lyncpin.internal")])?;
     params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
     if validity == Validity::Over {

@@ -13,7 +13,7 @@ use lyncpin_cluster::peer::crypto_provider;
 use lyncpin_lab::accounts::account;
 use lyncpin_lab::process::{Launch, Process};
 use lyncpin_lab::workload::Shift;
-use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair};
+use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, Issuer};
 use serde_json::{Value, json};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpStream;
@@ -25,6 +25,7 @@ use tokio_rustls::rustls::client::danger::{HandshakeSignatureValid, ServerCertVe
 use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use tokio_rustls::rustls::{self, ClientConfig, DigitallySignedStruct, RootCertStore, SignatureScheme};
 
+use super::config::new_key;
 use super::recorder::Recorder;
 use super::{LiveError, network};
 use crate::history::{EntryKind, PageSeen};
@@ -87,7 +88,7 @@ impl PageLab {
 impl PageWay {
     /// Writes a new certificate as `phone.pem`, `phone.key` and `phone-ca.pem`. Returns a way that trusts it.
     pub fn with_certificate(folder: &Path, host: Ipv4Addr) -> Result<Self, LiveError> {
-        let (mut authority, ca_key, key) = (CertificateParams::default(), KeyPair::generate()?, KeyPair::generate()?);
+        let (mut authority, ca_key, key) = (CertificateParams::default(), new_key()?, new_key()?);
         authority.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         authority.distinguished_name.push(DnType::CommonName, "Contoso");
         let ca = authority.self_signed(&ca_key)?;

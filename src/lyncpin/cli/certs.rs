@@ -10,8 +10,7 @@ use std::process::ExitCode;
 use clap::Args;
 use lyncpin_config::Host;
 use lyncpin_node::store::cluster_node::certificates::node_name;
-use lyncpin_ops::setup::authority::{Authority, CertificateError};
-use rcgen::KeyPair;
+use lyncpin_ops::setup::authority::{Authority, CertificateError, new_key};
 use serde::Serialize;
 
 use super::serve::chain;
@@ -157,7 +156,7 @@ impl Certs {
         name: &str,
         made: &mut Vec<Made>,
     ) -> Result<(), CertificateError> {
-        let key = KeyPair::generate()?;
+        let key = new_key()?;
         let certificate = authority.issue(&key, &[name.to_owned()], self.days)?;
         made.push(self.file(&format!("{file}.pem"), &format!("certificate of {name}"), certificate, false));
         made.push(self.file(&format!("{file}.key"), &format!("its key ({name})"), key.serialize_pem(), true));

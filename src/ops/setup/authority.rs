@@ -25,6 +25,12 @@ pub enum CertificateError {
     Make(rcgen::Error),
 }
 
+/// The library's default is P-384. Its signatures take several times as long, and after a failover thousands of pages wait
+/// for one each.
+pub fn new_key() -> Result<KeyPair, rcgen::Error> {
+    KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)
+}
+
 impl From<rcgen::Error> for CertificateError {
     fn from(error: rcgen::Error) -> Self {
         Self::Make(error)
@@ -41,7 +47,7 @@ pub struct Authority {
 
 impl Authority {
     pub fn create(name: &str, days: u32) -> Result<Self, CertificateError> {
-        let key = KeyPair::generate()?;
+        let key = new_key()?;
         let params = authority_params(&format!("Lyncpin {name}"), days)?;
         Self::from_pem(params.self_signed(&key)?.pem(), key.serialize_pem())
     }

@@ -10,7 +10,7 @@ use rcgen::{KeyPair, SubjectPublicKeyInfo};
 use x509_parser::extensions::GeneralName;
 use x509_parser::pem::parse_x509_pem;
 
-use super::authority::{Authority, CertificateError, DAY_S};
+use super::authority::{Authority, CertificateError, DAY_S, new_key};
 
 const VALID_DAYS: u32 = 365;
 /// A certificate with less time left is renewed. So a witness may be switched off for this long.
@@ -34,7 +34,7 @@ impl Credentials {
     /// Keeps the key of an interrupted set-up.
     pub fn create_key(&self) -> Result<KeyPair, CertificateError> {
         if !self.folder.path(PairFile::MachineKey).exists() {
-            self.folder.write(PairFile::MachineKey, &KeyPair::generate()?.serialize_pem())?;
+            self.folder.write(PairFile::MachineKey, &new_key()?.serialize_pem())?;
         }
         self.key()
     }
