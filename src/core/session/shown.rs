@@ -97,7 +97,7 @@ fn number_of(device: &DeviceRef) -> String {
 }
 
 impl CallDetails {
-    fn new() -> Self {
+    fn begun() -> Self {
         Self { named: Some(String::new()), ..Self::default() }
     }
 
@@ -214,7 +214,7 @@ impl Control {
             }
             _ => {
                 let Some(ConnectionId { call: id, device, .. }) = event.connection() else { return };
-                let details = self.calls.entry(id.clone()).or_insert_with(CallDetails::new);
+                let details = self.calls.entry(id.clone()).or_insert_with(CallDetails::begun);
                 details.apply(line, device == line || device.is_empty(), event);
                 if let EventBody::Failed { cause, .. } = event
                     && details.is_outgoing
@@ -228,7 +228,7 @@ impl Control {
     }
 
     pub(super) fn note_placed(&mut self, call: &str, placed: Placing) {
-        let details = self.calls.entry(call.to_owned()).or_insert_with(CallDetails::new);
+        let details = self.calls.entry(call.to_owned()).or_insert_with(CallDetails::begun);
         details.is_outgoing = true;
         details.placed = Some(placed);
     }
