@@ -22,6 +22,7 @@ use serde::Deserialize;
 
 use super::shared_phone;
 use crate::PhonePage;
+use crate::commands::Attempt;
 use crate::view::AppearanceView;
 
 /// Phones of one person that are asked whether they are registered.
@@ -65,9 +66,10 @@ impl PhonePage {
         views
     }
 
-    pub(super) async fn choose_phone(&self, user: String, choice: Choice) -> Result<Done, PhoneError> {
+    pub(super) async fn choose_phone(&self, attempt: Attempt<'_>, choice: &Choice) -> Result<Done, PhoneError> {
+        let user = attempt.user;
         let user_list = self.node.session_config.load().user_index.clone();
-        let Some(appearance) = user_list.entry_of(&user, &choice) else {
+        let Some(appearance) = user_list.entry_of(user, choice) else {
             return Err(PhoneErrorCode::NotYourPhone.refused());
         };
         let entry = appearance.without_phone();
@@ -80,10 +82,10 @@ impl PhonePage {
         // The default is stored without its name. It stays the default after a swap, and has one claim.
         let is_default = phone.is_some_and(|phone| listing.is_default(phone));
         let stored = Choice::of(if is_default { &entry } else { &appearance });
-        if let Some((_, holder)) = self.sessions_of_others(&user, &appearance, listing).await.first() {
-            return Err(shared_phone::refuse(&user, holder, PhoneErrorCode::PhoneTaken));
+        if let Some((_, holder)) = self.sessions_of_others(user, &appearance, listing).await.first() {
+            return Err(shared_phone::refuse(user, holder, PhoneErrorCode::PhoneTaken));
         }
-        self.change_record(&user, |record| record.chosen = Some(stored.clone())).await?;
+        self.change_once(attempt, |record| record.chosen = Some(stored.clone())).await?;
         Ok(Done::new(format!("you control {} now", phone.unwrap_or(&choice.device))))
     }
 }

@@ -32,8 +32,8 @@ const ELECTION_MAX: Duration = Duration::from_millis(500);
 const RETRY_AFTER: Duration = Duration::from_millis(100);
 /// Longest number, address or digits in a command.
 const TEXT_BYTES_MAX: usize = 256;
-/// Ids in [`UserProfile::dialled`]. A copy of a command arrives within seconds.
-const DIALLED_MAX: usize = 8;
+/// Ids in [`UserProfile::commands`]. A copy of a command arrives within seconds.
+const COMMANDS_MAX: usize = 8;
 
 /// A request that changes something at a person's phone.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -77,6 +77,18 @@ pub(super) struct Attempt<'a> {
     pub user: &'a str,
     pub id: &'a str,
     pub deadline: Timestamp,
+}
+
+impl Attempt<'_> {
+    /// Notes the request in the person's record. False: a copy has done that already.
+    pub(super) fn note_in(&self, profile: &mut UserProfile) -> bool {
+        let is_first = !profile.commands.iter().any(|known| known == self.id);
+        if is_first {
+            profile.commands.truncate(COMMANDS_MAX - 1);
+            profile.commands.insert(0, self.id.to_owned());
+        }
+        is_first
+    }
 }
 
 /// Why a command has no success.
@@ -159,29 +171,43 @@ impl PhonePage {
     async fn carry_out(&self, attempt: Attempt<'_>, action: &PhoneAction) -> Result<Done, PhoneCommandError> {
         let user = attempt.user;
         let (command, source, call) = match action {
-            PhoneAction::Choose(choice) => return Ok(self.choose_phone(user.to_owned(), choice.clone()).await?),
+            PhoneAction::Choose(choice) => return Ok(self.choose_phone(attempt, choice).await?),
             PhoneAction::Dial { number, key } => {
                 return Ok(Done { pbx_id: self.dial(attempt, number, *key).await?, ..Done::new("dialled") });
             }
             PhoneAction::Command { command, source, call } => (command, *source, call.as_deref()),
         };
         match command {
-            PhoneCommand::SeeMissed => self.change_record(user, |profile| profile.marks.seen_ms = now_ms()).await?,
-            PhoneCommand::ClearRecent => self.change_record(user, |profile| profile.clear_recent(now_ms())).await?,
+            PhoneCommand::SeeMissed => self.change_once(attempt, |profile| profile.marks.seen_ms = now_ms()).await?,
+            PhoneCommand::ClearRecent => self.change_once(attempt, |profile| profile.clear_recent(now_ms())).await?,
             PhoneCommand::AddFavourite { number } => {
                 let favourite = self.names.to_sip(number).await;
-                self.add_favourite(user, checked(&favourite)?).await?;
+                self.add_favourite(attempt, checked(&favourite)?).await?;
             }
             PhoneCommand::RemoveFavourite { number } => {
                 let sip = self.names.to_sip(number).await;
                 let remove =
                     |profile: &mut UserProfile| profile.favourites.retain(|one| one != number.trim() && *one != sip);
-                self.change_record(user, remove).await?;
+                self.change_once(attempt, remove).await?;
             }
             PhoneCommand::Refresh => self.read_settings(user).await,
             _ => _ = self.execute(attempt, command, source, call).await?,
         }
         Ok(Done::new("done"))
+    }
+
+    /// Changes the person's record, unless a copy of this request has done so.
+    pub(super) async fn change_once(
+        &self,
+        attempt: Attempt<'_>,
+        change: impl Fn(&mut UserProfile) + Sync,
+    ) -> Result<(), PhoneError> {
+        let change = |profile: &mut UserProfile| {
+            if attempt.note_in(profile) {
+                change(profile);
+            }
+        };
+        self.change_record(attempt.user, change).await
     }
 
     /// Carries out a command at the phone, and returns the id of the call that it has begun.
@@ -203,7 +229,7 @@ impl PhonePage {
             let result = phone.until(self.time_until(deadline), result_of).await.ok_or(Unreached)?;
             return self.outcome(&phone, result);
         }
-        if self.record(user).dialled.iter().any(|dialled| dialled == text) {
+        if self.record(user).commands.iter().any(|known| known == text) {
             return Err(PhoneErrorCode::MaybeDialled.failed().into());
         }
 
@@ -231,15 +257,11 @@ impl PhonePage {
         let is_noted = matches!(last, Service::MakeCall { .. } | Service::ConsultationCall { .. })
             && self.former_clock.lock().is_some();
         if is_noted {
-            let note = |profile: &mut UserProfile| {
-                profile.dialled.truncate(DIALLED_MAX - 1);
-                profile.dialled.insert(0, text.to_owned());
-            };
-            self.change_record(user, note).await?;
+            self.change_record(user, |profile| _ = attempt.note_in(profile)).await?;
         }
         let result = phone.send(id, last, deadline, server).await?;
         if is_noted && matches!(result, CommandResult::Late | CommandResult::Busy) {
-            self.change_record(user, |profile| profile.dialled.retain(|dialled| dialled != text)).await?;
+            self.change_record(user, |profile| profile.commands.retain(|known| known != text)).await?;
         }
         let begun = others.and(self.outcome(&phone, result))?;
         if let Some((call, pin)) = begun.clone().zip(pin) {

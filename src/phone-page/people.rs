@@ -20,7 +20,7 @@ use lyncpin_people::accounts::phone_problem::{PhoneError, PhoneErrorCode};
 use lyncpin_people::phone_book::view::{DirectoryEntryView, PhoneState};
 
 use crate::PhonePage;
-use crate::commands::checked;
+use crate::commands::{Attempt, checked};
 use crate::view::{ColleagueView, PeopleView, WaitingCallerView};
 
 /// Colleagues who are always listed. Each change sends the whole list to the page.
@@ -198,7 +198,7 @@ impl PhonePage {
         }
     }
 
-    pub(super) async fn add_favourite(&self, user: &str, favourite: &str) -> Result<(), PhoneError> {
+    pub(super) async fn add_favourite(&self, attempt: Attempt<'_>, favourite: &str) -> Result<(), PhoneError> {
         let written = WrittenNumber::read(favourite);
         let is_doubtful = |written: &WrittenNumber| {
             let config = self.node.session_config.load();
@@ -215,11 +215,14 @@ impl PhonePage {
             _ => return Err(PhoneErrorCode::InvalidNumber.refused()),
         };
         let add = |profile: &mut UserProfile| {
+            if !attempt.note_in(profile) {
+                return Ok(());
+            }
             profile.add_favourite(favourite);
             let is_added = profile.favourites.iter().any(|one| one == favourite);
             if is_added { Ok(()) } else { Err(PhoneErrorCode::TooManyFavourites.refused()) }
         };
-        self.edit_record(user, &add).await?;
+        self.edit_record(attempt.user, &add).await?;
         self.people.request_review();
         Ok(())
     }

@@ -19,7 +19,7 @@ use crate::takeover::trunk;
 
 const SERVE_ALONE: &str = "without_quorum = \"serve_alone\"";
 
-fn serving_alone() -> Beside {
+pub fn serving_alone() -> Beside {
     Beside { cluster: SERVE_ALONE.into(), ..Beside::default() }
 }
 

@@ -6,7 +6,7 @@ use std::net::{SocketAddr, TcpStream};
 use lyncpin_lab::pbx::Request;
 use serde_json::{Value, json};
 
-use super::site::Site;
+use super::site::{SECOND_PHONE, Site, line};
 use crate::support::http::send_request;
 use crate::support::pair::{self, PATIENCE};
 use crate::support::wait::until_async;
@@ -161,6 +161,51 @@ fn copies_of_a_command_dial_once_at_either_node_and_after_a_takeover() {
         site.until_session_at(other).await;
         let copy = stamped(site.pages[&other], &zoe, "first", 9_000).await;
         assert_eq!(send(other, &copy).await, Some(200), "the record has the result");
+        assert_eq!(site.pair.dialled().await.len(), 1);
+        site.pair.stop();
+    });
+}
+
+#[test]
+fn a_late_copy_does_not_undo_a_later_choice_or_favourite() {
+    pair::run(async {
+        let site = Site::open().await;
+        let grace = site.token("grace").await;
+        let choice = |device: &str| json!({ "line": line(device), "device": device });
+        let favourite = |verb: &str| json!({ "do": verb, "number": "+12065550100" });
+        for (route, [first, second]) in [
+            ("PUT /api/v1/phone/appearance", [SECOND_PHONE, "10001"].map(choice)),
+            ("POST /api/v1/phone/command", ["add_favourite", "remove_favourite"].map(favourite)),
+        ] {
+            for (node, id, body) in [(2, "a", &first), (2, "b", &second), (1, "a", &first)] {
+                let headers = format!("lyncpin-command-id: {}-{id}\r\n", &route[..3]);
+                let sent = Sent::to(site.pages[&node], &grace, route, &headers, &body.to_string());
+                assert_eq!(sent.status().await, Some(200), "{body}");
+            }
+        }
+        assert_eq!(site.until_at(1, &grace, |phone| phone["status"] == "ready").await["device"], "10001");
+        let (_, people) = send_request(site.pages[&1], &grace, "GET", "/api/v1/phone/people", Value::Null).await;
+        assert_eq!(people["favourites"], json!([]));
+        site.pair.stop();
+    });
+}
+
+#[test]
+fn a_node_that_is_alone_shows_calls_and_does_not_repeat_a_command() {
+    pair::run(async {
+        let site = Site::open_serving_alone().await;
+        let zoe = site.token("zoe").await;
+        let dial = json!({ "do": "call", "number": "+12065550100" });
+        let send = async || Sent::command(site.pages[&1], &zoe, "lyncpin-command-id: first\r\n", &dial).status().await;
+        assert_eq!(send().await, Some(200));
+        site.until_at(1, &zoe, talks).await;
+
+        [3, 2].into_iter().for_each(|id| site.pair.kill(id));
+        site.pair.until_alone(1).await;
+        site.pbx_request(Request::Hangup { device: PHONE.into(), call: None }).await;
+        site.pbx_request(Request::Ring { device: PHONE.into(), from: Some("+14165550199".into()) }).await;
+        site.until_at(1, &zoe, |phone| phone["status"] == "ready" && phone["calls"][0]["state"] == "ringing").await;
+        assert_eq!(send().await, Some(200));
         assert_eq!(site.pair.dialled().await.len(), 1);
         site.pair.stop();
     });

@@ -10,6 +10,7 @@ use tokio::io::copy_bidirectional;
 use tokio::net::{TcpListener, TcpStream};
 
 use crate::admin::rig::PASSWORD;
+use crate::alone::serving_alone;
 use crate::support::http::send_request;
 use crate::support::pair::{Beside, Pair};
 use crate::support::wait::{WAIT, accept_if};
@@ -61,8 +62,17 @@ impl Site {
         Self::start(true, "").await
     }
 
+    /// The same, and the last node serves alone.
+    pub async fn open_serving_alone() -> Self {
+        Self::start_beside(false, "", serving_alone()).await
+    }
+
     /// `more`: further keys of `[phone_page]`, then further sections.
     pub async fn start(has_nodes: bool, more: &str) -> Self {
+        Self::start_beside(has_nodes, more, Beside::default()).await
+    }
+
+    async fn start_beside(has_nodes: bool, more: &str, beside: Beside) -> Self {
         let pages: BTreeMap<u32, SocketAddr> = (1..=2).map(|id| (id, free_address().unwrap())).collect();
         let nodes: Vec<String> = pages.values().map(|address| format!("http://{address}")).collect();
         let nodes = if has_nodes { format!("nodes = {nodes:?}\n") } else { String::new() };
@@ -70,7 +80,7 @@ impl Site {
             format!("[phone_page]\nlisten = [\"tcp://{address}\"]\n{nodes}{more}\n[active_directory]\npoll_s = 1\n")
         };
         let links = pages.iter().map(|(id, address)| (*id, section(address))).collect();
-        let pair = Pair::start_beside("wan", 4, false, None, Beside { links, ..Beside::default() }).await;
+        let pair = Pair::start_beside("wan", 4, false, None, Beside { links, ..beside }).await;
         let page = one_name(pages.values().copied().collect()).await;
         let site = Self { pair, page, pages };
         for (user, device, name) in [

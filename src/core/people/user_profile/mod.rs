@@ -42,9 +42,9 @@ pub struct UserProfile {
     /// The last used of the sign-ins that have ended while the person kept the right to sign in. It gives no access.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     former_sign_in: Option<PhoneSignIn>,
-    /// Ids of the last commands with which 0.9.0 has dialled. Their copies may reach this release during an upgrade.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub dialled: Vec<String>,
+    /// Ids of the last commands that have changed this record, or have dialled beside a node of 0.9.0. Newest first.
+    #[serde(rename = "dialled", default, skip_serializing_if = "Vec::is_empty")]
+    pub commands: Vec<String>,
     #[serde(rename = "holders", default, skip_serializing_if = "Owners::is_empty")]
     owners: Owners,
     /// SIP addresses and numbers, in the order in which they were added.

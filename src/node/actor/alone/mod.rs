@@ -15,6 +15,7 @@ use std::future::pending;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::future::join;
 use lyncpin_cluster::mutant::{Mutant, mutant};
 use lyncpin_core::failover::alone::{Mode, QuorumTimer, has_sign_ins};
 use lyncpin_core::session::Session;
@@ -22,6 +23,7 @@ use tokio::time::{Instant, sleep, sleep_until};
 use tracing::{info, warn};
 
 use self::merge::Merge;
+use crate::actor::failover::takeover::take_over;
 use crate::actor::node::Node;
 use crate::actor::node::call_service::CallReader;
 use crate::actor::record;
@@ -109,21 +111,26 @@ impl<V: LocalVoter> Modes<V> {
         Ok((Mode::Alone, records))
     }
 
-    /// Resolves when the actors of `node` must stop, because the mode changes. Meanwhile, a node that is alone makes
-    /// idle clients sign in again.
+    /// Resolves when the actors of `node` must stop, because the mode changes. Meanwhile, a node that is alone starts the
+    /// watches of [`keep_command_ids`], and makes idle clients sign in again.
     pub async fn serve(&mut self, node: &Arc<Node>) {
         let (former, is_alone) = (self.former.clone(), self.copy.is_some());
         let is_needed_for_quorum = self.voter.is_needed_for_quorum();
         let recalling = async {
-            if is_alone && !mutant(Mutant::IdleClientsForgotten) {
+            if !mutant(Mutant::IdleClientsForgotten) {
                 recall::run(node, former, is_needed_for_quorum).await;
+            }
+        };
+        let serving_alone = async {
+            if is_alone {
+                join(take_over(node), recalling).await;
             }
             pending().await
         };
         tokio::select! {
             biased;
             () = self.until_over(node) => {}
-            () = recalling => {}
+            () = serving_alone => {}
         }
     }
 
