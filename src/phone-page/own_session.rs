@@ -51,7 +51,7 @@ impl PhonePage {
             },
             Err(Absent::Taken) => {
                 self.node.record_taken_phone(phone, USER_AGENT);
-                PhoneErrorCode::PhoneTaken
+                return Err(PhoneErrorCode::PhoneTaken.refused_with(&phone.device));
             }
             Err(Absent::Starting) if self.link_of(phone).is_none() => PhoneErrorCode::PhoneUnreachable,
             Err(Absent::Starting) if self.node.is_full() && self.node.peers.is_none() => PhoneErrorCode::TooManyPhones,

@@ -133,7 +133,7 @@ fn error_code_of(error: &NumberError) -> PhoneErrorCode {
     }
 }
 
-/// A text with which the home node and the session reach the party that `source` means.
+/// A text with which the session reaches the party that `source` means.
 fn unambiguous(numbers: Numbers<'_>, typed: &TypedNumber, source: Source) -> Result<String, PhoneError> {
     let mut readings = typed.readings(numbers, source).map_err(|error| error_code_of(&error).refused())?;
     if readings.needs_choice {

@@ -95,8 +95,8 @@ def refusals_name_who_has_the_phone(site: Site) -> None:
 
     anna.page("DELETE", "/sign-in")
     until("Carl works in Lync", lambda: in_lync(CARL))
-    _, refused = exchange("POST", f"{PAGE}/api/v1/phone/dial", {"number": "5199"}, anna.token)
-    assert "phone_taken" in json.dumps(refused), refused
+    status, refused = exchange("POST", f"{PAGE}/api/v1/phone/dial", {"number": "5199"}, anna.token)
+    assert status == 409 and "phone_taken" in json.dumps(refused), (status, refused)
     is_named(site, ANNA, "the phone is used by Carl Kern (carl@contoso.com) in Lync")
 
     site.restart_with("")
