@@ -53,11 +53,10 @@ class Day:
         return self.office.admin("GET", "sessions")["sessions"]
 
     def split_teams(self) -> None:
-        """All pages begin their sessions at one node. The first page shows which, and the watches then move to the other one."""
-        shows(self.pages[A])
-        [home] = [session["node"] for session in self.sessions() if "page" in session["client"].lower()]
-        self.office.front_end.node = sum(NODES) - int(home[-1])
-        self.office.gather()
+        """One node gets all watches. The other one gets the Lync session of each team's second member, and sees only these."""
+        self.office.front_end.node = self.office.gather()
+        for _, second in TEAMS:
+            self.clients[second] = self.office.sign_in_again(second)
         self.until_ready()
         assert len({session["node"] for session in self.sessions()}) == len(NODES), self.sessions()
 
