@@ -93,12 +93,18 @@ impl AsteriskDriver {
         let takes_one_call = job.busy_after.is_some();
         let planner =
             Planner { link, channels, phones, missing, answers, held: &job.held, takes_one_call, invoke_id, now };
+        let (device, mut configuration) = (device_of(&job.service), None);
+        let is_monitor = matches!(job.service, Service::MonitorStart { .. });
         let plan = match (&job.failure, &job.occasion) {
             (Some(failure), _) => planner.undo(failure),
             (None, MonitorReason::Copy(extension)) => planner.copy(&job.service, extension),
-            (None, MonitorReason::Routine) => {
-                planner.routine(&job.service, self.monitors.recent_endpoint(device_of(&job.service), now))
-            }
+            (None, MonitorReason::Routine) => match self.monitors.former_endpoint(device) {
+                Some(former) if is_monitor => planner.monitor_again(device, former),
+                _ if !is_monitor && self.monitors.has_former_configuration(device) => planner
+                    .configuration(device)
+                    .and_then(|present| planner.routine(&job.service, Some(configuration.insert(present)))),
+                _ => planner.routine(&job.service, self.monitors.recent_endpoint(device, now)),
+            },
             (None, _) => planner.plan(&job.service),
         };
         let plan = plan.and_then(|plan| {
@@ -107,6 +113,9 @@ impl AsteriskDriver {
             }
             Ok(plan)
         });
+        if let Some(configuration) = configuration {
+            self.monitors.set_configuration(device, configuration, &self.channels, now, outputs);
+        }
         let Some(job) = self.jobs.get_mut(&invoke_id) else { return };
         match plan {
             Ok((mut steps, finish)) => {

@@ -26,6 +26,8 @@ const RECENT_MS: u64 = 120_000;
 pub struct Endpoint {
     /// `None`: Asterisk was shutting down, and has answered no query about it.
     pub read_at: Option<Timestamp>,
+    /// The configuration is that of the link's last connection, until the first routine reading of the phone's settings.
+    pub is_former: bool,
     pub caller_id: String,
     /// The extension of its user, under which the dial plan keeps forwarding and do-not-disturb.
     pub extension: Option<String>,
@@ -73,7 +75,34 @@ impl Monitors {
     /// The endpoint of a device whose monitor has just read it.
     pub fn recent_endpoint(&self, device: &str, now: Timestamp) -> Option<&Endpoint> {
         let endpoint = &self.all.get(device)?.endpoint;
-        (now < endpoint.read_at?.after_ms(RECENT_MS)).then_some(endpoint)
+        (!endpoint.is_former && now < endpoint.read_at?.after_ms(RECENT_MS)).then_some(endpoint)
+    }
+
+    /// The endpoint as the last connection has read it, if this one has not monitored the device yet.
+    pub fn former_endpoint(&self, device: &str) -> Option<&Endpoint> {
+        self.former.get(device)
+    }
+
+    pub fn has_former_configuration(&self, device: &str) -> bool {
+        self.all.get(device).is_some_and(|monitor| monitor.endpoint.is_former)
+    }
+
+    /// Keeps the state of the endpoint, which events have kept current.
+    pub fn set_configuration(
+        &mut self,
+        device: &str,
+        configuration: Endpoint,
+        channels: &Channels,
+        now: Timestamp,
+        outputs: &mut Vec<Output>,
+    ) {
+        let Some(monitor) = self.all.get_mut(device) else { return };
+        let Endpoint { is_unavailable, is_lent: was_lent, .. } = monitor.endpoint;
+        monitor.endpoint = Endpoint { is_unavailable, ..configuration };
+        if monitor.endpoint.is_lent != was_lent {
+            monitor.report_service(device, self.is_server_stopping, outputs);
+            self.check(&device.into(), channels, now, outputs);
+        }
     }
 
     pub fn is_server_stopping(&self) -> bool {

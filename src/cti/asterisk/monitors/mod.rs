@@ -44,6 +44,8 @@ struct Monitor {
 #[derive(Debug, Default)]
 pub struct Monitors {
     all: BTreeMap<Arc<str>, Monitor>,
+    /// The endpoints of the last connection with monitors. After Asterisk's restart, they spare each monitor most queries.
+    former: BTreeMap<Arc<str>, Endpoint>,
     /// Devices by cross-reference id.
     devices: HashMap<Box<str>, Arc<str>>,
     /// The cross-reference ids of the monitors that belong to no session.
@@ -58,7 +60,13 @@ pub struct Monitors {
 impl Monitors {
     /// The monitors of a connection end with it. No cross-reference id is used again.
     pub fn clear(&mut self) {
-        *self = Self { last_xref: self.last_xref, ..Self::default() };
+        let Self { all, mut former, last_xref, .. } = std::mem::take(self);
+        if !all.is_empty() {
+            former = all.into_iter().map(|(device, monitor)| (device, monitor.endpoint)).collect();
+            // Another user may have logged in at such a phone, and must not be seen even for a moment.
+            former.retain(|_, endpoint| endpoint.read_at.is_some() && endpoint.expected_user.is_none());
+        }
+        *self = Self { former, last_xref, ..Self::default() };
     }
 
     /// Whether a session of this node monitors the device. Only then does this node act on its channels unasked.
@@ -78,6 +86,7 @@ impl Monitors {
     pub fn start(&mut self, device: &str, endpoint: Endpoint, channels: &Channels, now: Timestamp) -> String {
         self.last_xref += 1;
         let xref = self.last_xref.to_string();
+        self.former.remove(device);
         let device: Arc<str> = device.into();
         let monitor = self.all.entry(device.clone()).or_insert_with(|| {
             let mut view = calls_of(&device, &endpoint, channels, now);

@@ -4,7 +4,7 @@
 use lyncpin_config::{AstDb, SideEffect};
 use lyncpin_protocol::csta::{FORWARDING_TYPES, Failure, Features, ForwardItem, Outcome, Service};
 
-use super::{Finish, Plan, Planned, Planner, Step, device_of, is_plain, setting};
+use super::{Finish, Plan, Planned, Planner, Step, device_of, is_plain, setting, state_of};
 use crate::asterisk::actions::{read, read_database};
 use crate::asterisk::block::Action;
 use crate::asterisk::examination::Module;
@@ -98,8 +98,23 @@ impl Planner<'_> {
         if !is_plain(device) {
             return Err(Failure::invalid_device_id().into());
         }
-        let state = read(&format!("DEVICE_STATE(PJSIP/{device})"));
-        let [state, caller_id, _] = self.query([state, setting(device, "callerid"), setting(device, "mailboxes")])?;
+        let [state, ..] = self.query([state_of(device), setting(device, "callerid"), setting(device, "mailboxes")])?;
+        Ok(Endpoint { is_unavailable: Endpoint::is_unavailable(state), ..self.configuration(device)? })
+    }
+
+    /// Starts a monitor with one query. `former`: what the link's last connection has read.
+    pub fn monitor_again(&self, device: &str, former: &Endpoint) -> Plan {
+        let endpoint = match self.query([state_of(device)])? {
+            // The endpoint may be gone.
+            ["" | "INVALID"] => self.endpoint(device)?,
+            [state] => Endpoint { is_unavailable: Endpoint::is_unavailable(state), is_former: true, ..former.clone() },
+        };
+        Ok((Vec::new(), Finish::Monitor(endpoint)))
+    }
+
+    /// The endpoint without its state.
+    pub fn configuration(&self, device: &str) -> Planned<Endpoint> {
+        let [caller_id, _] = self.query([setting(device, "callerid"), setting(device, "mailboxes")])?;
         self.loaded(Module::Endpoint)?;
         // An endpoint without a caller ID has `<unknown>`.
         if caller_id.is_empty() {
@@ -111,7 +126,6 @@ impl Planner<'_> {
             caller_id: caller_id.to_owned(),
             families: self.families(device)?,
             mailboxes: self.mailboxes(device, user.extension.as_deref())?,
-            is_unavailable: Endpoint::is_unavailable(state),
             ..user
         })
     }

@@ -194,6 +194,11 @@ pub fn setting(device: &str, name: &str) -> Action {
     read(&format!("PJSIP_ENDPOINT({device},{name})"))
 }
 
+/// The query for the device state of an endpoint. It is `INVALID` for any other name.
+fn state_of(device: &str) -> Action {
+    read(&format!("DEVICE_STATE(PJSIP/{device})"))
+}
+
 /// Whether the text can be one argument of a dial plan function.
 fn is_plain(text: &str) -> bool {
     !text.is_empty() && text.chars().all(|c| c.is_alphanumeric() || "+*#_-.@".contains(c))

@@ -3,8 +3,8 @@
 
 use lyncpin_config::AstDb;
 
-use super::{Planned, Planner, setting};
-use crate::asterisk::actions::{read, read_database};
+use super::{Planned, Planner, setting, state_of};
+use crate::asterisk::actions::read_database;
 use crate::asterisk::block::Action;
 use crate::asterisk::monitors::Endpoint;
 use crate::asterisk::party::{caller_id, is_extension};
@@ -40,7 +40,7 @@ impl Planner<'_> {
             return Ok(false);
         }
         // For a name that is no endpoint, `PJSIP_ENDPOINT` would log a warning.
-        let [state] = self.query([read(&format!("DEVICE_STATE(PJSIP/{number})"))])?;
+        let [state] = self.query([state_of(number)])?;
         Ok(!matches!(state, "" | "INVALID") || self.is_freepbx_user(number)? || self.phones.has_number(number))
     }
 

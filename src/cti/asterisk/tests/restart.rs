@@ -21,6 +21,7 @@ fn site(astdb: Option<AstDb>, has_freepbx: bool) -> Site {
         site.driver.link.astdb = astdb;
     }
     for phone in PHONES {
+        site.set(&format!("DEVICE_STATE(PJSIP/{phone})"), "NOT_INUSE");
         site.set(&format!("PJSIP_ENDPOINT({phone},callerid)"), &format!("\"Person {phone}\" <{phone}>"));
         let mut entries = Vec::new();
         if has_freepbx {
@@ -87,6 +88,35 @@ fn a_phone_costs_five_queries_at_most_and_one_for_each_setting_that_is_on() {
         let lamp = site.receive("Event: MessageWaiting\nMailbox: 6999@device\nNew: 1\n\n");
         assert_eq!(lamp.len(), 1);
     }
+}
+
+#[test]
+fn after_a_restart_of_asterisk_a_monitor_needs_one_query_and_its_configuration_follows() {
+    let lamp = |site: &mut Site| site.receive("Event: MessageWaiting\nMailbox: 77@sales\nNew: 1\n\n").len();
+    let mut site = site(None, true);
+    follow_all(&mut site);
+    site.set("PJSIP_ENDPOINT(6000,mailboxes)", "77@sales");
+    site.set("DEVICE_STATE(PJSIP/6001)", "INVALID");
+    site.set("PJSIP_ENDPOINT(6001,callerid)", "");
+    site.log_in();
+    site.log_in();
+    site.actions.clear();
+    assert!(!routine(&mut site, &monitor("6000")).is_failure());
+    assert_eq!((site.actions.len(), lamp(&mut site)), (1, 0));
+    routine(&mut site, &do_not_disturb("6000"));
+    assert_eq!(lamp(&mut site), 1);
+    assert_eq!(routine(&mut site, &monitor("6001")), Outcome::Failed(Failure::invalid_device_id()));
+}
+
+#[test]
+fn a_phone_at_which_users_log_in_is_read_again_before_its_monitor_starts() {
+    let mut site = site(None, true);
+    site.database.insert("DEVICE/6000/type".into(), "adhoc".into());
+    routine(&mut site, &monitor("6000"));
+    site.database.insert("DEVICE/6000/user".into(), LAST.into());
+    site.log_in();
+    routine(&mut site, &monitor("6000"));
+    assert!(matches!(site.driver.monitors.first_event("6000"), Some(EventBody::OutOfService { .. })));
 }
 
 #[test]
