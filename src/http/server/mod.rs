@@ -234,6 +234,8 @@ fn listen_options(config: &Admin, socket: SocketAddr, balancers: &Balancers) -> 
         http_balancers: balancers.clone(),
         connections_max,
         connections_per_peer_max: connections_max,
+        // After a failover, all pages connect at once. One whose SYN is dropped would repeat it only after a second.
+        backlog_max: usual.backlog_max.max(config.connections_max.try_into().unwrap_or(u32::MAX)),
         spare_descriptors: SPARE_DESCRIPTORS,
         ..usual
     }
