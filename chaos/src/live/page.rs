@@ -22,8 +22,12 @@ use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 use tokio_rustls::rustls::client::Resumption;
 use tokio_rustls::rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
+use tokio_rustls::rustls::crypto::CryptoProvider;
+use tokio_rustls::rustls::crypto::ring::kx_group;
 use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName, UnixTime};
-use tokio_rustls::rustls::{self, ClientConfig, DigitallySignedStruct, RootCertStore, SignatureScheme};
+use tokio_rustls::rustls::{
+    self, ClientConfig, ConfigBuilder, DigitallySignedStruct, RootCertStore, SignatureScheme, WantsVerifier,
+};
 
 use super::config::new_key;
 use super::recorder::Recorder;
@@ -85,6 +89,13 @@ impl PageLab {
     }
 }
 
+/// Browsers offer X25519 before the other groups of *ring*. rustls would offer P-384, which costs twenty times as much.
+fn like_a_browser() -> io::Result<ConfigBuilder<ClientConfig, WantsVerifier>> {
+    let provider = CryptoProvider { kx_groups: vec![kx_group::X25519], ..(*crypto_provider()).clone() };
+    let config = ClientConfig::builder_with_provider(Arc::new(provider));
+    config.with_safe_default_protocol_versions().map_err(io::Error::other)
+}
+
 impl PageWay {
     /// Writes a new certificate as `phone.pem`, `phone.key` and `phone-ca.pem`. Returns a way that trusts it.
     pub fn with_certificate(folder: &Path, host: Ipv4Addr) -> Result<Self, LiveError> {
@@ -100,18 +111,15 @@ impl PageWay {
         }
         let mut roots = RootCertStore::empty();
         roots.add(ca.der().clone()).map_err(io::Error::other)?;
-        let config = ClientConfig::builder_with_provider(crypto_provider());
-        let config = config.with_safe_default_protocol_versions().map_err(io::Error::other)?;
-        let config = config.with_root_certificates(roots).with_no_client_auth();
+        let config = like_a_browser()?.with_root_certificates(roots).with_no_client_auth();
         Ok(Self(Arc::new(config).into(), host))
     }
 
     /// A way that checks no signature. They are half of a client's work for a connection, and real browsers do that work
     /// on machines of their own.
     pub fn unchecked(host: Ipv4Addr) -> io::Result<Self> {
-        let config = ClientConfig::builder_with_provider(crypto_provider());
-        let config = config.with_safe_default_protocol_versions().map_err(io::Error::other)?;
-        let mut config = config.dangerous().with_custom_certificate_verifier(Arc::new(Unchecked)).with_no_client_auth();
+        let mut config =
+            like_a_browser()?.dangerous().with_custom_certificate_verifier(Arc::new(Unchecked)).with_no_client_auth();
         // The other node does not know the tickets of a lost one.
         config.resumption = Resumption::disabled();
         Ok(Self(Arc::new(config).into(), host))
