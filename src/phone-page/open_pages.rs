@@ -26,7 +26,7 @@ pub(super) struct OpenPages {
     all: Mutex<HashMap<String, Person>>,
     /// The pages queue here to poll their phones.
     polling: tokio::sync::Mutex<()>,
-    /// New pages queue here for their lists of people, so that thousands of them show their phones first.
+    /// The pages queue here to update their lists of people. So thousands of lists delay no phone and no command.
     pub listing: tokio::sync::Mutex<()>,
 }
 

@@ -32,7 +32,7 @@ const REFRESH_EVERY: Duration = Duration::from_millis(250);
 
 /// The lists of one page.
 #[derive(Default)]
-struct Lists {
+pub(super) struct Lists {
     view: PeopleView,
     /// The [`user_hash`] of each favourite, then of each colleague.
     users: Vec<Option<u64>>,
@@ -43,6 +43,7 @@ struct Lists {
     ringing: BTreeSet<String>,
     department: String,
     is_front_desk: bool,
+    sees_all_callers: bool,
     chosen: Option<Choice>,
     /// The phone book and the version of the person's record, from which they were made.
     book: Weak<PhoneBook>,
@@ -51,12 +52,12 @@ struct Lists {
 
 impl Lists {
     /// Returns the person's row, and notes what its updates need.
-    fn row(&mut self, phones: &PhonePage, user: &str, favourite: Option<String>, contact: Contact) -> ColleagueView {
+    fn row(&mut self, phones: &PhonePage, favourite: Option<String>, contact: Contact) -> ColleagueView {
         let Contact { person, sip, numbers, .. } = contact;
         let rights = &phones.caller_rights;
         let is_near = rights.is_department && !self.department.is_empty() && person.department == self.department;
         self.users.push(user_hash(&sip));
-        self.addresses.push((sip.clone(), phones.sees_all_callers(user) || is_near));
+        self.addresses.push((sip.clone(), self.sees_all_callers || is_near));
         let is_number = favourite.as_ref().is_some_and(|id| !id.contains('@'));
         let id = favourite.unwrap_or(sip);
         let number = match numbers.into_iter().next() {
@@ -76,9 +77,9 @@ impl Lists {
         }
     }
 
-    fn add_colleagues(&mut self, phones: &PhonePage, user: &str, contacts: impl Iterator<Item = Contact>) {
+    fn add_colleagues(&mut self, phones: &PhonePage, contacts: impl Iterator<Item = Contact>) {
         for contact in contacts {
-            let row = self.row(phones, user, None, contact);
+            let row = self.row(phones, None, contact);
             self.view.colleagues.push(row);
         }
     }
@@ -86,30 +87,30 @@ impl Lists {
     fn make(&mut self, phones: &PhonePage, user: &str, book: &PhoneBook) {
         let department = book.contact_of(user).unwrap_or_default().person.department;
         self.department.clone_from(&department);
+        self.sees_all_callers = phones.sees_all_callers(user);
         let record = phones.record(user);
         self.chosen = record.chosen;
         for id in record.favourites {
             let contact =
                 book.contact_of(&id).or_else(|| book.contact_of(&phones.shown_number(user, &id, Source::Person)?));
-            let mut row = self.row(phones, user, Some(id), contact.unwrap_or_default());
+            let mut row = self.row(phones, Some(id), contact.unwrap_or_default());
             row.name = record.contacts.get(&row.id).cloned().unwrap_or(row.name);
             self.view.favourites.push(row);
         }
 
         // The front desk sees all departments, and other people only their own.
         let left_out = [&self.users[..], &[user_hash(user)]].concat();
-        let is_front_desk = self.is_front_desk;
-        let near = book.users_from(&department).take_while(|one| is_front_desk || one.person.department == department);
-        let mut others = near.filter(|contact| !left_out.contains(&user_hash(&contact.sip)));
-        let max = if is_front_desk { AT_FRONT_DESK_MAX } else { COLLEAGUES_MAX };
-        self.add_colleagues(phones, user, others.by_ref().take(max));
-        self.further = others.take(FURTHER_MAX).filter_map(|contact| user_hash(&contact.sip)).collect();
+        let (departments, max) = if self.is_front_desk { (3, AT_FRONT_DESK_MAX) } else { (1, COLLEAGUES_MAX) };
+        let near = book.users_around(&department).into_iter().take(departments).flatten();
+        let mut others = near.filter(|other| !left_out.contains(&Some(other.hash)));
+        self.add_colleagues(phones, others.by_ref().take(max).map(|other| book.contact_at(*other)));
+        self.further = others.take(FURTHER_MAX).map(|other| other.hash).collect();
         self.further.sort_unstable();
         self.view.has_more = !self.further.is_empty();
     }
 
     /// Lists the further colleagues whose phones ring. Returns whether that list has changed.
-    fn follow_ringing(&mut self, phones: &PhonePage, user: &str, book: &PhoneBook) -> bool {
+    fn follow_ringing(&mut self, phones: &PhonePage, book: &PhoneBook) -> bool {
         let ringing = phones.states.ringing_among(&self.further);
         if ringing == self.ringing {
             return false;
@@ -117,12 +118,13 @@ impl Lists {
         self.view.colleagues.retain(|row| !row.is_passing);
         self.users.truncate(self.view.favourites.len() + self.view.colleagues.len());
         self.addresses.truncate(self.users.len());
-        self.add_colleagues(phones, user, ringing.iter().filter_map(|sip| book.contact_of(sip)));
+        self.add_colleagues(phones, ringing.iter().filter_map(|sip| book.contact_of(sip)));
         self.ringing = ringing;
         true
     }
 
-    fn changes(&mut self, phones: &PhonePage, user: &str) -> Option<PeopleView> {
+    /// Returns the person's lists at its first call, and whenever they have changed since the last one.
+    pub fn changes(&mut self, phones: &PhonePage, user: &str) -> Option<&PeopleView> {
         let book = phones.users.phone_book_at_hand();
         let version = phones.node.records.store().read(&key(user)).map(|record| record.version);
         let is_front_desk = phones.is_front_desk(user);
@@ -132,14 +134,14 @@ impl Lists {
             *self = Self { book: Arc::downgrade(&book), version, is_front_desk, ..Self::default() };
             self.make(phones, user, &book);
         }
-        has_changed |= self.follow_ringing(phones, user, &book);
+        has_changed |= self.follow_ringing(phones, &book);
         let phone = phones.node.session_config.load().user_index.chosen_appearance(user, None, self.chosen.as_ref());
         let ringing = phone.as_ref().map(|phone| phones.ringing_at_any_server(phone)).unwrap_or_default();
         let front_desk = phone.map(|phone| phones.front_desk_of(user, &phone)).unwrap_or_default();
         has_changed |= self.view.front_desk != front_desk;
         self.view.front_desk = front_desk;
         has_changed |= self.update_states(phones, user, &ringing);
-        has_changed.then(|| self.view.clone())
+        has_changed.then_some(&self.view)
     }
 
     /// Updates each row's state, forwarding and ringing call. Returns whether one has changed.
@@ -171,13 +173,6 @@ impl Lists {
 }
 
 impl PhonePage {
-    pub(super) fn people_of(&self, user: &str) -> PeopleChanges {
-        let itself = self.itself.clone();
-        let user = user.to_owned();
-        let mut lists = Lists::default();
-        Box::new(move || lists.changes(&*itself.upgrade()?, &user))
-    }
-
     /// The call that rings at a colleague's phone, unless `user` is in it, and its caller.
     pub(super) fn ringing_at(&self, colleague: &str, user: &str) -> (Option<String>, Option<WaitingCallerView>) {
         let feed = &self.node.call_feed;
@@ -227,9 +222,6 @@ impl PhonePage {
         Ok(())
     }
 }
-
-/// Returns a person's favourites and colleagues at its first call, and whenever they have changed since the last one.
-pub(super) type PeopleChanges = Box<dyn FnMut() -> Option<PeopleView> + Send>;
 
 // The names that a person has given to numbers. Only that person sees them.
 

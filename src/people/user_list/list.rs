@@ -350,7 +350,7 @@ impl FormerNames {
             names.retain(|(until_ms, _)| now_ms.saturating_sub(*until_ms) < AGE_MS_MAX);
             !names.is_empty()
         });
-        for user in before.users_from("") {
+        for user in before.users_around("").into_iter().flatten().map(|user| before.contact_at(*user)) {
             if let Some(name) = before.name_of(&user.sip)
                 && now.name_of(&user.sip) != Some(name)
             {

@@ -27,6 +27,7 @@ use super::guard::Owner;
 use super::number::NumberSource;
 use super::{PhoneState, Shared};
 use crate::commands::PhoneAction;
+use crate::people::Lists;
 use crate::view::{AppearanceView, PeopleView, PhoneCommand, PhoneView};
 
 /// People in one answer of the phone book.
@@ -154,7 +155,7 @@ pub(super) async fn submit(
     responses((status = 200, body = PeopleView, description = "Both lists.")),
 )]
 async fn people(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) -> Result<Json<PeopleView>, PhoneError> {
-    Ok(Json(state.page()?.people_of(&owner.user)().unwrap_or_default()))
+    Ok(Json(Lists::default().changes(&*state.page()?, &owner.user).cloned().unwrap_or_default()))
 }
 
 /// The query of a search in the phone book.

@@ -20,14 +20,14 @@ use lyncpin_node::runtime::spawn_task;
 use serde::Deserialize;
 use tokio::sync::watch;
 use tokio::task::yield_now;
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep_until};
 use utoipa::IntoParams;
 use utoipa_axum::routes;
 
 use super::guard::Owner;
 use super::{PhoneState, Shared};
 use crate::PhonePage;
-use crate::people::PeopleChanges;
+use crate::people::Lists;
 use crate::view::{PhoneStatus, PhoneView};
 
 /// The comment is sent after this time without a change, so that a page notices a lost node.
@@ -50,8 +50,9 @@ struct Following {
     /// The last view that was sent.
     shown: Option<PhoneView>,
     /// `None`: they are not requested.
-    people: Option<PeopleChanges>,
-    has_listed_people: bool,
+    people: Option<Lists>,
+    /// They may have changed, and wait for their [turn](crate::open_pages::OpenPages::listing).
+    are_people_due: bool,
     /// The parked and the queued callers have changed.
     desk: watch::Receiver<()>,
     checked: Instant,
@@ -75,26 +76,27 @@ struct Parameters {
 }
 
 impl Following {
-    async fn wait(&mut self, page: &PhonePage) -> Wake {
+    async fn wait(&mut self, page: &PhonePage, heartbeat_at: Instant) -> Wake {
         if self.shown.is_none() {
             return Wake::Phone;
         }
         let wants_people = self.people.is_some();
         let people = async {
-            match (wants_people, self.has_listed_people) {
-                (false, _) => pending().await,
-                (true, true) => drop(self.desk.changed().await),
-                (true, false) => {
-                    let _turn = page.pages.listing.lock().await;
-                    yield_now().await;
-                    self.has_listed_people = true;
-                }
+            if !wants_people {
+                return pending().await;
             }
+            if !self.are_people_due {
+                // Err: never, the page keeps its node.
+                let _ = self.desk.changed().await;
+                self.are_people_due = true;
+            }
+            let _turn = page.pages.listing.lock().await;
+            yield_now().await;
         };
         let silence = async {
             match page.time() {
-                Some(_) => sleep(SILENCE).await,
-                None => _ = page.until_serving(SILENCE).await,
+                Some(_) => sleep_until(heartbeat_at).await,
+                None => _ = page.until_serving(heartbeat_at.duration_since(Instant::now())).await,
             }
         };
         tokio::select! {
@@ -105,13 +107,13 @@ impl Following {
         }
     }
 
-    /// The events since the last call. `None`: the person is signed out, or the accounts cannot be read.
-    fn events(&mut self, page: &Arc<PhonePage>, wake: Wake) -> Option<String> {
+    /// The phone's event, if it has changed. `None`: the person is signed out, or the accounts cannot be read.
+    fn check(&mut self, page: &Arc<PhonePage>, wake: Wake) -> Option<String> {
         let user = &self.owner.user;
         if self.state.refusal(&self.owner, Action::UsePhone) != Ok(None) {
             return None;
         }
-        self.checked = Instant::now();
+        (self.checked, self.are_people_due) = (Instant::now(), true);
         page.pages.touch(user);
         let is_poll_due = self.polled.is_none_or(|at| at.elapsed() >= POLL_EVERY);
         let is_passing = |view: &PhoneView| view.status != PhoneStatus::Ready;
@@ -130,22 +132,34 @@ impl Following {
                 spawn_task(page.clone().poll(user.clone()));
             }
         }
-        if let Some(people) = self.people.as_mut().filter(|_| self.has_listed_people).and_then(|changes| changes()) {
-            events += &format!("event: people\ndata: {}\n\n", serde_json::to_string(&people).unwrap_or_default());
-        }
         Some(events)
+    }
+
+    fn people_event(&mut self, page: &PhonePage) -> Option<String> {
+        self.are_people_due = false;
+        self.desk.mark_unchanged();
+        let people = self.people.as_mut()?.changes(page, &self.owner.user)?;
+        Some(format!("event: people\ndata: {}\n\n", serde_json::to_string(people).ok()?))
     }
 
     /// `None`: the stream ends, and the page connects again.
     async fn next(mut self) -> Option<(Result<String, !>, Self)> {
         let page = self.page.upgrade()?;
         let warning = if self.shown.is_none() && page.node.serves_alone { ": last resort\n\n" } else { "" };
-        let wake = self.wait(&page).await;
-        if *page.is_closed.borrow() {
-            return None;
+        let (heartbeat_at, mut events) = (Instant::now() + SILENCE, String::new());
+        while events.is_empty() {
+            let wake = self.wait(&page, heartbeat_at).await;
+            if *page.is_closed.borrow() {
+                return None;
+            }
+            if wake == Wake::Phone || self.checked.elapsed() >= CHECK_EVERY {
+                events = self.check(&page, wake)?;
+            }
+            if wake != Wake::People {
+                break;
+            }
+            events.extend(self.people_event(&page));
         }
-        let is_due = wake != Wake::Silence || self.checked.elapsed() >= CHECK_EVERY;
-        let events = if is_due { self.events(&page, wake)? } else { String::new() };
         let comment = page.time().map_or_else(|| "not serving".to_owned(), |time| format!("time {time}"));
         Some((Ok(format!("{warning}: {comment}\n\n{events}")), self))
     }
@@ -182,8 +196,8 @@ async fn events(
         page: Arc::downgrade(&page),
         changes: page.pages.subscribe(&owner.user),
         shown: None,
-        people: wanted.people.then(|| page.people_of(&owner.user)),
-        has_listed_people: false,
+        people: wanted.people.then(Lists::default),
+        are_people_due: true,
         desk: page.node.links.desk_changes.subscribe(),
         checked: Instant::now(),
         polled: None,

@@ -20,6 +20,7 @@ use self::search::{Spelling, fold};
 use self::sharers::{SHARERS_MAX, Sharer};
 pub use self::written_number::{contact_uri, uri_of_number};
 use super::text_rows::TextRows;
+use super::user_index::user_hash;
 use super::user_list::{ListedUser, Person};
 use crate::numbers::tel::Tel;
 
@@ -51,7 +52,15 @@ pub struct PhoneBook {
     /// Hashes of the numbers that several contacts share, with their company or their names. Sorted.
     shared_names: Box<[(u64, Box<str>)]>,
     /// The rows with a SIP address, in order of departments and then of names.
-    users: Box<[u32]>,
+    users: Box<[UserRow]>,
+}
+
+/// A person with a SIP address. [`PhoneBook::contact_at`] reads the rest.
+#[derive(Clone, Copy, Debug)]
+pub struct UserRow {
+    row: u32,
+    /// See [`user_hash`].
+    pub hash: u64,
 }
 
 impl PhoneBook {
@@ -75,9 +84,9 @@ impl PhoneBook {
         keys.dedup_by_key(|sharer| (sharer.hash, sharer.row));
         book.index(&keys, &people);
 
-        let rows = (0_u32..).zip(&people).filter(|(_, contact)| !contact.sip.is_empty());
-        book.users = rows.map(|(row, _)| row).collect();
-        book.users.sort_by_key(|row| &people[*row as usize].person.department);
+        let user = |(row, contact): (u32, &Contact)| Some(UserRow { row, hash: user_hash(&contact.sip)? });
+        book.users = (0_u32..).zip(&people).filter_map(user).collect();
+        book.users.sort_by_key(|user| &people[user.row as usize].person.department);
         book
     }
 
@@ -169,11 +178,16 @@ impl PhoneBook {
         Some(self.contact(row))
     }
 
-    /// All people with a SIP address, beginning with those of this department.
-    pub fn users_from(&self, department: &str) -> impl Iterator<Item = Contact> {
-        let is_before = |row: &u32| self.contact(*row as usize).person.department.as_str() < department;
-        let (before, from) = self.users.split_at(self.users.partition_point(is_before));
-        from.iter().chain(before).map(|row| self.contact(*row as usize))
+    /// The people with a SIP address: those of this department, of the following ones, and of the preceding ones.
+    pub fn users_around(&self, department: &str) -> [&[UserRow]; 3] {
+        let order = |user: &UserRow| self.contact_at(*user).person.department.as_str().cmp(department);
+        let (preceding, rest) = self.users.split_at(self.users.partition_point(|user| order(user).is_lt()));
+        let (own, following) = rest.split_at(rest.partition_point(|user| order(user).is_eq()));
+        [own, following, preceding]
+    }
+
+    pub fn contact_at(&self, user: UserRow) -> Contact {
+        self.contact(user.row as usize)
     }
 
     fn row_of(&self, key: &str) -> Option<usize> {
