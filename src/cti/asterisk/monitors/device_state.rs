@@ -46,6 +46,11 @@ impl Endpoint {
     pub fn is_unavailable(state: &str) -> bool {
         state.eq_ignore_ascii_case("unavailable") || state.eq_ignore_ascii_case("invalid")
     }
+
+    /// Whether this logged-in user is not the expected one.
+    pub fn is_lent_to(&self, user: &str) -> bool {
+        !user.is_empty() && self.expected_user.as_deref().is_some_and(|expected| expected != user)
+    }
 }
 
 impl Monitors {
@@ -186,8 +191,7 @@ impl Monitors {
         outputs: &mut Vec<Output>,
     ) {
         let Some(monitor) = self.all.get_mut(device) else { return };
-        let expected = monitor.endpoint.expected_user.as_deref();
-        let is_lent = !user.is_empty() && expected.is_some_and(|expected| expected != user);
+        let is_lent = monitor.endpoint.is_lent_to(user);
         if is_lent != monitor.endpoint.is_lent {
             monitor.endpoint.is_lent = is_lent;
             monitor.report_service(device, self.is_server_stopping, outputs);

@@ -63,8 +63,7 @@ impl Monitors {
         let Self { all, mut former, last_xref, .. } = std::mem::take(self);
         if !all.is_empty() {
             former = all.into_iter().map(|(device, monitor)| (device, monitor.endpoint)).collect();
-            // Another user may have logged in at such a phone, and must not be seen even for a moment.
-            former.retain(|_, endpoint| endpoint.read_at.is_some() && endpoint.expected_user.is_none());
+            former.retain(|_, endpoint| endpoint.read_at.is_some());
         }
         *self = Self { former, last_xref, ..Self::default() };
     }

@@ -4,7 +4,7 @@
 use lyncpin_config::{AstDb, SideEffect};
 use lyncpin_protocol::csta::{FORWARDING_TYPES, Failure, Features, ForwardItem, Outcome, Service};
 
-use super::{Finish, Plan, Planned, Planner, Step, device_of, is_plain, setting, state_of};
+use super::{Finish, Plan, Planned, Planner, Step, device_of, is_plain, logged_in_user, setting, state_of};
 use crate::asterisk::actions::{read, read_database};
 use crate::asterisk::block::Action;
 use crate::asterisk::examination::Module;
@@ -102,12 +102,17 @@ impl Planner<'_> {
         Ok(Endpoint { is_unavailable: Endpoint::is_unavailable(state), ..self.configuration(device)? })
     }
 
-    /// Starts a monitor with one query. `former`: what the link's last connection has read.
+    /// Starts a monitor, and reads only the phone's state and user. `former`: what the link's last connection has read.
     pub fn monitor_again(&self, device: &str, former: &Endpoint) -> Plan {
-        let endpoint = match self.query([state_of(device)])? {
-            // The endpoint may be gone.
-            ["" | "INVALID"] => self.endpoint(device)?,
-            [state] => Endpoint { is_unavailable: Endpoint::is_unavailable(state), is_former: true, ..former.clone() },
+        let of_user = former.expected_user.as_ref().map(|_| logged_in_user(device));
+        let endpoint = match self.request_all([state_of(device)].into_iter().chain(of_user).collect())?[..] {
+            [state, ref user @ ..] if !matches!(state, "" | "INVALID") => Endpoint {
+                is_former: true,
+                is_unavailable: Endpoint::is_unavailable(state),
+                is_lent: user.first().map_or(former.is_lent, |user| former.is_lent_to(user)),
+                ..former.clone()
+            },
+            _ => self.endpoint(device)?,
         };
         Ok((Vec::new(), Finish::Monitor(endpoint)))
     }

@@ -109,7 +109,7 @@ fn after_a_restart_of_asterisk_a_monitor_needs_one_query_and_its_configuration_f
 }
 
 #[test]
-fn a_phone_at_which_users_log_in_is_read_again_before_its_monitor_starts() {
+fn a_log_in_of_another_user_during_the_outage_is_known_when_the_monitor_starts() {
     let mut site = site(None, true);
     site.database.insert("DEVICE/6000/type".into(), "adhoc".into());
     routine(&mut site, &monitor("6000"));
