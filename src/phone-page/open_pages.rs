@@ -10,7 +10,8 @@ use lyncpin_node::actor::user_profile::key;
 use lyncpin_node::store::Record;
 use lyncpin_node::store::changes::Changed;
 use parking_lot::Mutex;
-use tokio::sync::watch;
+use tokio::sync::{MutexGuard, watch};
+use tokio::task::yield_now;
 use tokio::time::{Instant, sleep};
 
 use crate::PhonePage;
@@ -19,6 +20,8 @@ use crate::PhonePage;
 const LINGER: Duration = Duration::from_secs(60);
 /// Least interval between two polls of any phones. With thousands of open pages, each is polled less often.
 const POLL_GAP: Duration = Duration::from_millis(50);
+/// If no page has connected for this long, all pages of a lost node have arrived.
+const CONNECTING_GAP: Duration = Duration::from_millis(10);
 
 #[derive(Default)]
 pub(super) struct OpenPages {
@@ -26,8 +29,10 @@ pub(super) struct OpenPages {
     all: Mutex<HashMap<String, Person>>,
     /// The pages queue here to poll their phones.
     polling: tokio::sync::Mutex<()>,
-    /// The pages queue here to update their lists of people. So thousands of lists delay no phone and no command.
-    pub listing: tokio::sync::Mutex<()>,
+    /// The pages queue here to update their lists of people.
+    listing: tokio::sync::Mutex<()>,
+    /// When a page has last connected.
+    connected_at: Mutex<Option<Instant>>,
 }
 
 struct Person {
@@ -51,7 +56,20 @@ impl OpenPages {
     }
 
     pub fn subscribe(&self, user: &str) -> watch::Receiver<()> {
+        *self.connected_at.lock() = Some(Instant::now());
         self.with(user, |person| person.changed.subscribe())
+    }
+
+    /// Waits until this page may update its lists of people. The pages do that one at a time, and not while further ones
+    /// connect. So thousands of lists delay no phone and no command.
+    pub async fn listing_turn(&self) -> MutexGuard<'_, ()> {
+        let turn = self.listing.lock().await;
+        let is_connecting = || self.connected_at.lock().is_some_and(|at| at.elapsed() < CONNECTING_GAP);
+        while is_connecting() {
+            sleep(CONNECTING_GAP).await;
+        }
+        yield_now().await;
+        turn
     }
 
     pub fn is_open(&self, user: &str) -> bool {

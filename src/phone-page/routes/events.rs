@@ -18,8 +18,7 @@ use lyncpin_http::routes::audit::Audit;
 use lyncpin_http::routes::table::RouteTable;
 use lyncpin_node::runtime::spawn_task;
 use serde::Deserialize;
-use tokio::sync::watch;
-use tokio::task::yield_now;
+use tokio::sync::{MutexGuard, watch};
 use tokio::time::{Instant, sleep_until};
 use utoipa::IntoParams;
 use utoipa_axum::routes;
@@ -51,7 +50,7 @@ struct Following {
     shown: Option<PhoneView>,
     /// `None`: they are not requested.
     people: Option<Lists>,
-    /// They may have changed, and wait for their [turn](crate::open_pages::OpenPages::listing).
+    /// They may have changed, and wait for their [turn](crate::open_pages::OpenPages::listing_turn).
     are_people_due: bool,
     /// The parked and the queued callers have changed.
     desk: watch::Receiver<()>,
@@ -60,10 +59,9 @@ struct Following {
 }
 
 /// Why a stream continues.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Wake {
+enum Wake<'p> {
     Phone,
-    People,
+    People(MutexGuard<'p, ()>),
     Silence,
 }
 
@@ -76,7 +74,7 @@ struct Parameters {
 }
 
 impl Following {
-    async fn wait(&mut self, page: &PhonePage, heartbeat_at: Instant) -> Wake {
+    async fn wait<'p>(&mut self, page: &'p PhonePage, heartbeat_at: Instant) -> Wake<'p> {
         if self.shown.is_none() {
             return Wake::Phone;
         }
@@ -90,8 +88,7 @@ impl Following {
                 let _ = self.desk.changed().await;
                 self.are_people_due = true;
             }
-            let _turn = page.pages.listing.lock().await;
-            yield_now().await;
+            page.pages.listing_turn().await
         };
         let silence = async {
             match page.time() {
@@ -102,13 +99,13 @@ impl Following {
         tokio::select! {
             biased;
             _ = self.changes.changed() => Wake::Phone,
-            () = people => Wake::People,
+            turn = people => Wake::People(turn),
             () = silence => Wake::Silence,
         }
     }
 
     /// The phone's event, if it has changed. `None`: the person is signed out, or the accounts cannot be read.
-    fn check(&mut self, page: &Arc<PhonePage>, wake: Wake) -> Option<String> {
+    fn check(&mut self, page: &Arc<PhonePage>, has_changed: bool) -> Option<String> {
         let user = &self.owner.user;
         if self.state.refusal(&self.owner, Action::UsePhone) != Ok(None) {
             return None;
@@ -118,7 +115,7 @@ impl Following {
         let is_poll_due = self.polled.is_none_or(|at| at.elapsed() >= POLL_EVERY);
         let is_passing = |view: &PhoneView| view.status != PhoneStatus::Ready;
         let mut events = String::new();
-        if wake == Wake::Phone || is_poll_due || self.shown.as_ref().is_none_or(is_passing) {
+        if has_changed || is_poll_due || self.shown.as_ref().is_none_or(is_passing) {
             let view = Some(page.draw(user));
             if view != self.shown {
                 events += &format!("data: {}\n\n", serde_json::to_string(&view).unwrap_or_default());
@@ -152,12 +149,11 @@ impl Following {
             if *page.is_closed.borrow() {
                 return None;
             }
-            if wake == Wake::Phone || self.checked.elapsed() >= CHECK_EVERY {
-                events = self.check(&page, wake)?;
+            let has_changed = matches!(wake, Wake::Phone);
+            if has_changed || self.checked.elapsed() >= CHECK_EVERY {
+                events = self.check(&page, has_changed)?;
             }
-            if wake != Wake::People {
-                break;
-            }
+            let Wake::People(_turn) = wake else { break };
             events.extend(self.people_event(&page));
         }
         let comment = page.time().map_or_else(|| "not serving".to_owned(), |time| format!("time {time}"));

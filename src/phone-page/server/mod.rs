@@ -1,7 +1,8 @@
-//! The listeners of the phone page, on a thread of their own: thousands of pages must not delay administrators.
+//! The listeners of the phone page, on threads of their own: thousands of pages must not delay administrators.
 
 mod page_check;
 
+use std::io;
 use std::sync::Arc;
 
 use axum::Router;
@@ -19,12 +20,17 @@ use lyncpin_http::server::{AdminServer, RELOAD_EVERY, StartError, bind, engine};
 use lyncpin_http::{health_checks, page};
 use lyncpin_node::runtime::spawn_task;
 use lyncpin_node::transport::{Listener, TlsError};
+use tokio::runtime::{Builder, Runtime};
 use tokio::sync::{oneshot, watch};
 use tracing::{error, info};
 
 use self::page_check::{PageCheck, PageHealth};
 use crate::routes::command::{DEADLINE_HEADER, ID_HEADER};
 use crate::routes::{PhoneState, Shared, router};
+
+/// After a failover, all pages of the lost node need a TLS handshake at once.
+const THREADS_MAX: usize = 8;
+const THREAD_NAME: &str = "phone-page";
 
 async fn livez(State(state): Shared, uri: Uri) -> String {
     health_checks::livez_answer(&*state.backend(), uri.query())
@@ -53,6 +59,14 @@ fn log_reload(outcome: Result<(), TlsError>) {
         Ok(()) => info!("the certificate of the phone page was reloaded"),
         Err(reason) => error!("the new certificate of the phone page is rejected, the old one stays in use: {reason}"),
     }
+}
+
+fn runtime() -> io::Result<Runtime> {
+    let threads = std::thread::available_parallelism()?.get().min(THREADS_MAX);
+    let mut builder = Builder::new_multi_thread();
+    // Unlike `on_thread_start`, this leaves the threads for blocking work out.
+    builder.worker_threads(threads).thread_name(THREAD_NAME).on_thread_park(files::mark_serving_thread);
+    builder.enable_all().build()
 }
 
 /// Replaces the listeners of the phone page. Returns when all are bound.
@@ -88,7 +102,7 @@ pub async fn serve_phone_page(
     let closed = server.closing.subscribe();
     let balancers = server.balancers.clone();
     let (reply, receiver) = oneshot::channel();
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(StartError::Thread)?;
+    let runtime = runtime().map_err(StartError::Thread)?;
     let mut stopped = server.phone_stop.insert(watch::Sender::new(false)).subscribe();
     let serving = move || {
         files::mark_serving_thread();
@@ -132,9 +146,8 @@ pub async fn serve_phone_page(
         drop((runtime, stopped));
     };
     // Not joined: it ends with its connections.
-    std::thread::Builder::new().name("phone-page".into()).spawn(serving).map_err(StartError::Thread)?;
-    server.phone_addresses =
-        receiver.await.map_err(|_| StartError::Thread(std::io::ErrorKind::BrokenPipe.into()))??;
+    std::thread::Builder::new().name(THREAD_NAME.into()).spawn(serving).map_err(StartError::Thread)?;
+    server.phone_addresses = receiver.await.map_err(|_| StartError::Thread(io::ErrorKind::BrokenPipe.into()))??;
     Ok(())
 }
 
