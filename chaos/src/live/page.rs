@@ -23,7 +23,7 @@ use tokio_rustls::client::TlsStream;
 use tokio_rustls::rustls::client::Resumption;
 use tokio_rustls::rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use tokio_rustls::rustls::crypto::CryptoProvider;
-use tokio_rustls::rustls::crypto::ring::kx_group;
+use tokio_rustls::rustls::crypto::ring::{cipher_suite, kx_group};
 use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use tokio_rustls::rustls::{
     self, ClientConfig, ConfigBuilder, DigitallySignedStruct, RootCertStore, SignatureScheme, WantsVerifier,
@@ -89,9 +89,10 @@ impl PageLab {
     }
 }
 
-/// Browsers offer X25519 before the other groups of *ring*. rustls would offer P-384, which costs twenty times as much.
+/// Of the algorithms of *ring*, browsers offer these first. rustls would offer P-384, which costs twenty times as much.
 fn like_a_browser() -> io::Result<ConfigBuilder<ClientConfig, WantsVerifier>> {
-    let provider = CryptoProvider { kx_groups: vec![kx_group::X25519], ..(*crypto_provider()).clone() };
+    let (kx_groups, cipher_suites) = (vec![kx_group::X25519], vec![cipher_suite::TLS13_AES_128_GCM_SHA256]);
+    let provider = CryptoProvider { kx_groups, cipher_suites, ..(*crypto_provider()).clone() };
     let config = ClientConfig::builder_with_provider(Arc::new(provider));
     config.with_safe_default_protocol_versions().map_err(io::Error::other)
 }
