@@ -2,6 +2,7 @@
 
 mod availability;
 mod early_response;
+mod front_desk;
 mod late_ringing;
 mod replay;
 mod restart;

@@ -11,6 +11,8 @@ pub struct Site {
     pub values: BTreeMap<String, String>,
     /// Asterisk's database, by family and key with a slash between them.
     pub database: BTreeMap<String, String>,
+    /// The fields of each channel's `Status`.
+    pub status: &'static str,
     /// Every action so far.
     pub actions: Vec<Block>,
     /// The action with which a graceful stop begins.
@@ -20,7 +22,15 @@ pub struct Site {
 impl Site {
     pub fn new(now: Timestamp) -> Self {
         let (values, database) = (BTreeMap::new(), BTreeMap::new());
-        let mut site = Self { driver: driver(), now, values, database, actions: Vec::new(), refused_for_stop: None };
+        let mut site = Self {
+            driver: driver(),
+            now,
+            values,
+            database,
+            status: "Application: Dial\n",
+            actions: Vec::new(),
+            refused_for_stop: None,
+        };
         site.driver.link.read_names = false;
         for device in 5101..=5104 {
             site.set(&format!("PJSIP_ENDPOINT({device},context)"), "from-internal");
@@ -98,7 +108,12 @@ impl Site {
             "Challenge" => "Challenge: 840415273\n".to_owned(),
             "Status" if id == login::STATUS => return None,
             "Getvar" if id.starts_with(watch::HOLDER) => return None,
-            "Status" => format!("EventList: start\n\nEvent: Status\nActionID: {id}\nApplication: Dial\n"),
+            "Status" => format!("EventList: start\n\nEvent: Status\nActionID: {id}\n{}", self.status),
+            "QueueStatus" => format!(
+                "EventList: start\n\nEvent: QueueParams\nActionID: {id}\nQueue: {}\n\n\
+                 Event: QueueStatusComplete\nActionID: {id}\nEventList: Complete\n",
+                action.get("Queue")
+            ),
             "DBGet" => match self.database.get(&format!("{}/{}", action.get("Family"), action.get("Key"))) {
                 Some(value) => format!("EventList: start\n\nEvent: DBGetResponse\nActionID: {id}\nVal: {value}\n"),
                 None => return Some(format!("Response: Error\nActionID: {id}\nMessage: Database entry not found\n\n")),

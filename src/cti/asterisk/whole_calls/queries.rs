@@ -112,13 +112,18 @@ pub(super) fn query_place(tracker: &CallTracker, channels: &Channels) -> Option<
     Some(query(Action::new("Status").with("Channel", &end.name).with("Variables", VARIABLES), PLACE, &caller.id))
 }
 
-/// Reads the answer to [`query_place`].
-fn read_place(tracker: &mut CallTracker, status: &Block, channels: &Channels, now: Timestamp) {
+/// Reads the answer to [`query_place`]. Returns the channel, if it waits in a queue.
+fn read_place<'c>(
+    tracker: &mut CallTracker,
+    status: &Block,
+    channels: &'c Channels,
+    now: Timestamp,
+) -> Option<&'c Channel> {
     read_traces(tracker, status);
     if let Some(group) = ring_group(status) {
         tracker.set_ring_group(group);
     }
-    let Some((_, end)) = tracker.unattended_caller(channels) else { return };
+    let (_, end) = tracker.unattended_caller(channels)?;
     let argument = status.get("Data").split([',', '@', '&']).next().unwrap_or_default();
     // A caller whose agent has just hung up is still in the application.
     let has_settled = end.moved_at.is_none_or(|at| at.after_ms(SEARCH_EVERY_MS) <= now);
@@ -132,9 +137,11 @@ fn read_place(tracker: &mut CallTracker, status: &Block, channels: &Channels, no
         "queue" if has_settled && status.get("BridgeID").is_empty() => {
             tracker.set_queue(argument);
             tracker.is_waiting = true;
+            return Some(end);
         }
         _ => {}
     }
+    None
 }
 
 impl WholeCalls {
@@ -170,13 +177,14 @@ impl WholeCalls {
 
         let Some(member) = self.members.get_mut(id) else { return Vec::new() };
         let Some(channel) = site.channels.get(id) else { return Vec::new() };
-        let mut outputs = Vec::new();
-        let now = site.now;
+        let (mut outputs, mut waiting) = (Vec::new(), None);
+        let Planner { channels, now, .. } = site;
         match (kind, &mut member.lending) {
             (CALLER, _) if block.get("Response") != "Error" => member.presentation = Presentation::from_value(value),
             (PLACE, _) => {
                 let Some(tracker) = self.trackers.get_mut(&member.call) else { return outputs };
-                read_place(tracker, block, site.channels, now);
+                // Its music may begin only now, and then causes no further query.
+                waiting = read_place(tracker, block, channels, now);
             }
             (QUEUE, _) => {
                 let Some(tracker) = self.trackers.get_mut(&member.call) else { return outputs };
@@ -214,6 +222,9 @@ impl WholeCalls {
             _ => return outputs,
         }
         let call = member.call.clone();
+        if let Some(waiting) = waiting {
+            self.list_in_queue(waiting, block, channels, now);
+        }
         self.check_at(&call, now.after_ms(super::COLLECT_MS));
         outputs
     }
