@@ -8,8 +8,8 @@ settings! {
     /// The calls behind recent calls, webhooks and Teams. docs/features/recent-calls.md describes them.
     pub struct Calls {
         /// Watch the phones of all users. false: follow only those of people who are signed in to the phone page.
-        /// Default: all phones if a webhook receiver, Teams or a site token for events reads their calls, and else those of
-        /// people who have used the phone page within `days_max`.
+        /// Default: all phones if a webhook receiver, Teams, a site token for events or the mail about missed calls needs
+        /// them, and else those of people who have used the phone page within `days_max`.
         watch: Option<bool> = None;
         /// Also watch the phones at a PureConnect. This logs their users in, so they need a licence and may get ACD calls.
         watch_contact_centre: bool = false;
@@ -43,7 +43,7 @@ impl Config {
     pub fn watched_phones(&self) -> WatchedPhones {
         match self.calls.watch {
             Some(true) => WatchedPhones::All,
-            None if self.has_webhooks() || self.teams.is_on() => WatchedPhones::All,
+            None if self.has_webhooks() || self.teams.is_on() || self.mails_missed_calls() => WatchedPhones::All,
             None if self.phone_page.is_on() => WatchedPhones::WithReader,
             Some(false) | None => WatchedPhones::Nobody,
         }
@@ -56,6 +56,10 @@ impl Config {
     /// `[calls] list`, or its default.
     pub fn call_list(&self) -> CallRecords {
         self.calls.list.unwrap_or(if self.history.days_max == 0 { CallRecords::Off } else { self.history.calls })
+    }
+
+    pub fn mails_missed_calls(&self) -> bool {
+        self.mail.missed_calls && self.mail.server.is_some()
     }
 
     /// Whether call events are queued for delivery.

@@ -26,6 +26,7 @@ pub(super) fn check(config: &Config, lines: &Lines, reported: &[Diagnostic]) -> 
     super::cti::check_front_desk(config, &mut found);
     super::pair_address::check(config, &mut found);
     super::mail::check(&config.mail, &mut found);
+    super::mail::check_missed_calls(config, &mut found);
     super::presence::check(config, &mut found);
     super::sign_on::check(config, &mut found);
     super::teams::check(config, &mut found);

@@ -11,6 +11,7 @@ use crate::proxy::{HttpUrl, ProxyKeys};
 use crate::reader::settings;
 use crate::secret::SecretSource;
 use crate::value::choice;
+use crate::{CallRecords, Config};
 
 /// Every server accepts this many (RFC 5321 §4.5.3.1.8).
 const RECIPIENTS_MAX: usize = 100;
@@ -25,7 +26,7 @@ choice! {
 }
 
 settings! {
-    /// Alerts by mail: one when a problem has lasted, and one when it is over.
+    /// Mail: messages, missed calls, and an alert when a problem has lasted and when it is over.
     pub struct Mail {
         /// The mail server: "mail.contoso.com". Without one, no mail is sent.
         server: Option<Host> = None;
@@ -44,6 +45,9 @@ settings! {
         from: Option<String> = None;
         /// The recipients: "telephony@contoso.com".
         to: Vec<String> = Vec::new();
+        /// Mail an outside caller's missed call to the one person who owes the call-back, if it is still open after five
+        /// minutes. All phones are then watched, unless `[calls] watch` says otherwise.
+        missed_calls: bool = false;
         /// A problem is reported when it has lasted this long, and so is its end.
         delay_s: u32 = 60, 1 to 86400;
         /// For Microsoft 365: the directory (tenant) ID. With it, the node logs in with an application's token.
@@ -107,9 +111,17 @@ pub fn is_mail_address(text: &str) -> bool {
     text.parse::<Mailbox>().is_ok()
 }
 
+pub(super) fn check_missed_calls(config: &Config, found: &mut Vec<Diagnostic>) {
+    if config.mail.missed_calls && (!config.phone_page.is_on() || config.calls.list == Some(CallRecords::Off)) {
+        let diagnostic = Diagnostic::warning("no_call_backs", "mail.missed_calls");
+        let diagnostic = diagnostic.allowed("only a call-back is mailed, and this site has none");
+        found.push(diagnostic.remedy("turn the phone page on, and keep people's recent calls"));
+    }
+}
+
 pub(super) fn check(mail: &Mail, found: &mut Vec<Diagnostic>) {
     let Some(server) = &mail.server else {
-        if !mail.to.is_empty() {
+        if !mail.to.is_empty() || mail.missed_calls {
             let diagnostic =
                 Diagnostic::warning("no_mail_server", "mail.server").allowed("without a server, no mail is sent");
             found.push(diagnostic.remedy("name one, such as \"mail.contoso.com\""));

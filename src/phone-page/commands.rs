@@ -54,6 +54,12 @@ pub enum PhoneAction {
         /// The only ringing or parked call that it may fetch.
         call: Option<String>,
     },
+    /// The front desk sends a command to the phone of the colleague with this address.
+    Cover {
+        colleague: String,
+        command: PhoneCommand,
+        source: Source,
+    },
     Choose(Choice),
     /// A program dials. The person need not be signed in.
     Dial {
@@ -175,6 +181,9 @@ impl PhonePage {
             PhoneAction::Dial { number, key } => {
                 return Ok(Done { pbx_id: self.dial(attempt, number, *key).await?, ..Done::new("dialled") });
             }
+            PhoneAction::Cover { colleague, command, source } => {
+                return self.cover(attempt, colleague, command, *source).await.map(|()| Done::new("done"));
+            }
             PhoneAction::Command { command, source, call } => (command, *source, call.as_deref()),
         };
         match command {
@@ -191,6 +200,9 @@ impl PhonePage {
                 self.change_once(attempt, remove).await?;
             }
             PhoneCommand::Refresh => self.read_settings(user).await,
+            PhoneCommand::Forward { .. } | PhoneCommand::DoNotDisturb { .. } | PhoneCommand::AwayText { .. } => {
+                self.change_absence(attempt, command, source, None).await?;
+            }
             _ => _ = self.execute(attempt, command, source, call).await?,
         }
         Ok(Done::new("done"))
@@ -353,6 +365,7 @@ fn services_for(session: &Session, command: &PhoneCommand) -> Result<Vec<Service
         | PhoneCommand::ClearRecent
         | PhoneCommand::AddFavourite { .. }
         | PhoneCommand::RemoveFavourite { .. }
+        | PhoneCommand::AwayText { .. }
         | PhoneCommand::PickUp { .. }
         | PhoneCommand::ToMailbox { .. }
         | PhoneCommand::Refresh => return Ok(Vec::new()),

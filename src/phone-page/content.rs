@@ -96,6 +96,10 @@ impl PhonePage {
         [view.forwarded_to, view.forwarded_if_busy, view.forwarded_if_no_answer] =
             [IMMEDIATE, BUSY, NO_ANSWER].map(|types| session.forwarding(types).map(str::to_owned));
         view.is_do_not_disturb = session.is_do_not_disturb;
+        if let Some(absence) = record.absence.clone().filter(|_| view.is_do_not_disturb || view.forwarded_to.is_some())
+        {
+            (view.away_text, view.away_set_by) = (absence.text, absence.set_by);
+        }
         view.has_voicemail = control.has_voicemail;
         view.failed = control.failed.clone().map(|FailedCall { id, party, typed, cause, .. }| FailedCallView {
             id,

@@ -31,7 +31,7 @@ impl PhonePage {
 /// The action of a command, and its target or an empty text. `None`: it does nothing at the phone.
 fn action_of(request: &PhoneAction) -> Option<(Action, &str)> {
     let command = match request {
-        PhoneAction::Command { command, .. } => command,
+        PhoneAction::Command { command, .. } | PhoneAction::Cover { command, .. } => command,
         PhoneAction::Dial { number, .. } => return Some((Action::Call, number)),
         PhoneAction::Choose(_) => return Some((Action::ChoosePhone, "")),
     };
@@ -53,6 +53,7 @@ fn action_of(request: &PhoneAction) -> Option<(Action, &str)> {
         | PhoneCommand::ClearRecent
         | PhoneCommand::AddFavourite { .. }
         | PhoneCommand::RemoveFavourite { .. }
+        | PhoneCommand::AwayText { .. }
         | PhoneCommand::Refresh => return None,
     })
 }

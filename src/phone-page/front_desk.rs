@@ -21,7 +21,7 @@ use lyncpin_people::accounts::phone_problem::{PhoneError, PhoneErrorCode};
 use lyncpin_protocol::sip::transaction::fingerprint;
 
 use crate::PhonePage;
-use crate::view::{FrontDeskView, ParkedCallView, PhoneCommand, QueueView, WaitingCallerView};
+use crate::view::{AgentView, FrontDeskView, ParkedCallView, PhoneCommand, QueueView, WaitingCallerView};
 
 /// The rights to see the callers of other people that need no name in the settings.
 pub(super) struct CallerRights {
@@ -67,6 +67,9 @@ impl PhonePage {
         }
         if accepts_call_backs(&self.node.call_feed) {
             commands.push("ask_call_back".to_owned());
+        }
+        if self.is_front_desk(&phone.sip) {
+            commands.push("cover".to_owned());
         }
         commands
     }
@@ -221,7 +224,7 @@ impl PhonePage {
                 continue;
             }
             view.queues.push(QueueView {
-                name: self.name_of_group(&queue.name),
+                name: self.node.name_of_group(&queue.name),
                 is_logged_in: member.is_some(),
                 is_paused: member.is_some_and(|member| member.is_paused),
                 log_in_number,
@@ -231,9 +234,21 @@ impl PhonePage {
                 } else {
                     Vec::new()
                 },
+                agents: if self.is_front_desk(user) { self.agents_in(&desks, name, numbers) } else { Vec::new() },
             });
         }
         view
+    }
+
+    /// An agent who is logged in at several servers is paused only if each of them has the pause.
+    fn agents_in(&self, desks: &[Desk<'_>], queue: &str, numbers: Numbers<'_>) -> Vec<AgentView> {
+        let mut is_paused: BTreeMap<(String, &str), bool> = BTreeMap::new();
+        for member in desks.iter().filter_map(|desk| queue_at(desk, queue)).flat_map(|queue| &queue.members) {
+            let name = Some(self.name_of(&numbers.shown(&member.phone))).filter(|name| !name.is_empty());
+            let name = name.unwrap_or_else(|| member.phone.clone());
+            *is_paused.entry((name, &member.phone)).or_insert(true) &= member.is_paused;
+        }
+        is_paused.into_iter().map(|((name, _), is_paused)| AgentView { name, is_paused }).collect()
     }
 }
 
@@ -317,7 +332,7 @@ fn queue_number(queue: &Queue, reported: Option<&str>, configured: Option<&str>)
 }
 
 /// The number that the phones of this phone system dial to reach a colleague there.
-fn extension(numbers: &Numbers<'_>, colleague: &str) -> Option<String> {
+pub(super) fn extension(numbers: &Numbers<'_>, colleague: &str) -> Option<String> {
     let dialled = numbers.dialled(colleague).ok()?;
     let line = Tel::parse(&numbers.shown(&dialled)).ok()?;
     let is_colleague = numbers.user_index.device_of(&line, numbers.system).is_some();

@@ -3,6 +3,7 @@
 
 #![cfg_attr(not(test), deny(clippy::unwrap_used, clippy::disallowed_methods))]
 
+mod absence;
 mod account_review;
 mod appearances;
 mod call_backs;
@@ -72,6 +73,7 @@ use parking_lot::Mutex;
 use tokio::sync::watch;
 use tracing::warn;
 
+use self::absence::Absences;
 use self::call_backs::{CallBackIndex, Conversations};
 use self::deadline::Freezes;
 use self::front_desk::CallerRights;
@@ -136,6 +138,7 @@ impl PhoneChoices {
                 phones.follow_mail_addresses(),
                 phones.follow_queue_members(),
                 phones.follow_states(),
+                phones.end_absences(),
                 phones.follow_readers(self.review_interval),
                 phones.keep_up(self.review_interval)
             )
@@ -161,6 +164,7 @@ pub struct PhonePage {
     sign_on: Option<Arc<SignOn>>,
     pages: OpenPages,
     unreviewed: Unreviewed,
+    absences: Absences,
     freezes: Mutex<Freezes>,
     /// See [`Self::until_serving`].
     awaiting_lease: tokio::sync::Mutex<()>,
@@ -209,6 +213,7 @@ impl PhonePage {
             sign_on,
             pages: OpenPages::default(),
             unreviewed: Unreviewed::default(),
+            absences: Absences::default(),
             freezes: Mutex::default(),
             awaiting_lease: tokio::sync::Mutex::default(),
             former_clock: Mutex::default(),

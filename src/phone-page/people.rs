@@ -74,6 +74,7 @@ impl Lists {
             ringing_call: None,
             caller: None,
             forwarded_to: None,
+            away_text: String::new(),
         }
     }
 
@@ -162,8 +163,9 @@ impl Lists {
                 }
                 _ => None,
             };
-            has_changed |= row.forwarded_to != forwarded_to;
-            row.forwarded_to = forwarded_to;
+            let away_text = if state == PhoneState::Idle { String::new() } else { phones.away_text(*hash) };
+            has_changed |= row.forwarded_to != forwarded_to || row.away_text != away_text;
+            (row.forwarded_to, row.away_text) = (forwarded_to, away_text);
             row.state = state;
             row.ringing_call = call;
             row.caller = caller;

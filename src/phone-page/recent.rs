@@ -251,7 +251,7 @@ impl PhonePage {
             return None;
         }
 
-        let mut group = self.name_of_group(&call.group);
+        let mut group = self.node.name_of_group(&call.group);
         // The dial plan may ring a group at the outside number itself.
         if is_same_number(&format!("tel:{group}"), &call.called) {
             group.clear();
@@ -266,18 +266,6 @@ impl PhonePage {
             names.push(&call.label);
         }
         Some(CallRouteView { called_name: names.join(" · "), called, group })
-    }
-
-    /// The name of the contact with a queue's or group's number, or else that number.
-    pub(super) fn name_of_group(&self, group: &str) -> String {
-        let config = self.node.session_config.load();
-        for link in self.systems.values() {
-            let name = self.name_of(&config.numbers(&link.name).shown(group));
-            if !name.is_empty() {
-                return name;
-            }
-        }
-        group.to_owned()
     }
 }
 

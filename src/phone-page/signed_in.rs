@@ -94,6 +94,7 @@ impl PhonePage {
         for key in keys {
             let user = format!("sip:{}", key.trim_start_matches(PREFIX));
             let record = self.record(&user);
+            self.absences.set(&user, record.absence.clone());
             let phone = self.is_signed_in(&user, &record).then(|| self.own_phone(&user).ok()).flatten();
             new_shifts.extend(phone.clone().filter(|phone| shared_phone::lacks_shift(self, phone)));
             let signed_in = phone.map(|phone| SignedIn { phone, shift: record.shift });

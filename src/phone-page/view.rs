@@ -33,11 +33,20 @@ pub struct PhoneView {
     pub forwarded_if_busy: Option<String>,
     #[schema(required)]
     pub forwarded_if_no_answer: Option<String>,
+    /// The line that colleagues see while the phone is forwarded or has do not disturb. Otherwise it is empty.
+    #[serde(default)]
+    #[schema(required)]
+    pub away_text: String,
+    /// The name of the person at the front desk who has set that. Empty: this person has.
+    #[serde(default)]
+    #[schema(required)]
+    pub away_set_by: String,
     #[serde(default)]
     #[schema(required)]
     pub has_voicemail: bool,
     /// The commands that this phone supports: names of `PhoneCommand`, and `deflect` and `decline` for the transfer and
-    /// the end of a ringing call. `ask_call_back`: the person can give a colleague a call-back.
+    /// the end of a ringing call. `ask_call_back`: the person can give a colleague a call-back. `cover`: the person can
+    /// send commands for a colleague.
     pub can: Vec<String>,
     /// Newest first.
     pub missed: Vec<MissedCallView>,
@@ -280,6 +289,16 @@ pub struct QueueView {
     pub pause_number: Option<String>,
     /// The next one first. Empty unless the person is logged in, or is the front desk.
     pub callers: Vec<WaitingCallerView>,
+    /// Those who are logged in, by name. Only the front desk sees them.
+    pub agents: Vec<AgentView>,
+}
+
+/// A phone that is logged in to a queue.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
+pub struct AgentView {
+    /// The name of its person, or else its number.
+    pub name: String,
+    pub is_paused: bool,
 }
 
 /// A colleague or favourite, with the state of their phone.
@@ -302,6 +321,8 @@ pub struct ColleagueView {
     /// The number to which all calls are forwarded. Only the front desk sees it.
     #[schema(required)]
     pub forwarded_to: Option<String>,
+    /// The colleague's line of text while the phone is forwarded or has do not disturb. Otherwise it is empty.
+    pub away_text: String,
 }
 
 /// The state of a call at the person's own phone.
@@ -388,6 +409,10 @@ pub enum PhoneCommand {
     },
     DoNotDisturb {
         is_on: bool,
+    },
+    /// One line of at most 200 characters. Colleagues see it until the phone is neither forwarded nor has do not disturb.
+    AwayText {
+        text: String,
     },
     /// The missed calls have been looked at.
     SeeMissed,

@@ -20,6 +20,8 @@ use crate::people::user_profile::{MISSED_MAX, OPEN_CALL_BACKS_MAX};
 pub const CORRECTION_MS: u64 = 3_600_000;
 /// An outgoing call is a conversation only if it lasts this long, because a mailbox answers like a person.
 pub const CONVERSATION_MS: u64 = 20_000;
+/// A missed call is mailed if its call-back is still open after this time.
+pub const MAIL_AFTER_MS: u64 = 300_000;
 /// The longest text of a [`Message`].
 pub const MESSAGE_CHARS_MAX: usize = 200;
 
@@ -51,6 +53,12 @@ pub struct CallBack {
     /// `Some`: a person has talked to the caller, and asks the owners to call back. The number may be empty then.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub message: Option<Box<Message>>,
+    /// One person owes it to an outside caller, and gets a mail after [`MAIL_AFTER_MS`].
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_mail_due: bool,
+    /// That mail, from then on. It has neither a sender nor a text.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub missed_mail: Option<Box<Message>>,
 }
 
 /// What a person adds to a call-back for a colleague.
@@ -116,6 +124,29 @@ pub struct Closing {
 impl CallBack {
     pub fn is_pending(&self) -> bool {
         self.closed_by.is_none()
+    }
+
+    /// The mail of the message, or that about the missed call.
+    pub fn mail(&self) -> Option<&Message> {
+        self.message.as_deref().or(self.missed_mail.as_deref())
+    }
+
+    pub fn mail_mut(&mut self) -> Option<&mut Message> {
+        self.message.as_deref_mut().or(self.missed_mail.as_deref_mut())
+    }
+
+    /// The addresses for which its mail waits. A missed call is only mailed while it is open.
+    pub fn unsent_to(&self) -> &[String] {
+        self.mail().filter(|_| self.message.is_some() || self.is_pending()).map_or(&[], |mail| &mail.unsent_to)
+    }
+
+    /// The only person who owes it. The front desk may share it, but no queue.
+    pub fn only_person(&self) -> Option<&PersonId> {
+        let (Some(Owner::Person(person)), [] | [Owner::FrontDesk]) = (self.owed_by.first(), self.owed_by.get(1..)?)
+        else {
+            return None;
+        };
+        Some(person)
     }
 
     /// The person who has taken the message.
@@ -200,6 +231,7 @@ impl CallBack {
             return false;
         }
         self.owed_by.push(self.sender().cloned().map_or(Owner::FrontDesk, Owner::Person));
+        self.missed_mail = None;
         if let Some(message) = &mut self.message {
             message.is_returned = true;
             message.is_mailed = false;

@@ -29,6 +29,7 @@ const MESSAGES: &[&str] = &[
     "error",
     "last_error",
     "why",
+    "gaps",
     "reasons",
     "not_ready",
     "done",

@@ -1,5 +1,6 @@
 //! Requests to the other node. They use the authenticated link between the voters, and the gateway there answers them.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use futures_util::future::join_all;
@@ -30,6 +31,8 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
 pub enum AdminRequest {
     /// Answered with a list of [`lyncpin_node::history::Entry`].
     History(Query),
+    /// Answered with [`lyncpin_node::history::Customers`], which has the rows of only these hours.
+    Customers { since_ms: u64, hours: BTreeSet<u64> },
     /// Renews the sender's certificate. Answered with a `Result` of its PEM text or `ApiError`.
     Certify { public_key: String },
     /// Answered with a list of [`lyncpin_node::history::Point`].

@@ -41,7 +41,7 @@ fn written(party: &str) -> String {
     }
 }
 
-/// A caller's message for one address, with the date at which it was taken. Its text is not in the subject, which mail
+/// A caller's message or a missed call for one address, with its own date. The text is not in the subject, which mail
 /// servers may log. `page_url`: that of the phone page.
 pub(super) fn message(call_back: &CallBack, address: &str, page_url: Option<&str>) -> Letter {
     let (call, message) = (&call_back.call, call_back.message.clone().unwrap_or_default());
@@ -52,7 +52,8 @@ pub(super) fn message(call_back: &CallBack, address: &str, page_url: Option<&str
         (true, false) => number,
         (true, true) => "a caller without a number".to_owned(),
     };
-    let subject = format!("Please call back {caller}");
+    let is_missed = call_back.message.is_none();
+    let subject = format!("{} {caller}", if is_missed { "Missed call from" } else { "Please call back" });
 
     let mut paragraphs = vec![format!("{subject}."), message.text];
     if Tel::parse(&call.number).is_ok() {
@@ -61,7 +62,12 @@ pub(super) fn message(call_back: &CallBack, address: &str, page_url: Option<&str
         paragraphs.extend(page_url.map(|page| format!("Sign in and call from your desk phone: {page}#dial={link}")));
     }
     let sender = if message.sender_name.is_empty() { "A colleague".to_owned() } else { written(&message.sender_name) };
-    paragraphs.push(format!("{sender} took this message."));
+    paragraphs.push(if is_missed {
+        "Further calls of this caller send no mail until you have talked, or have pressed Done on the phone page."
+            .to_owned()
+    } else {
+        format!("{sender} took this message.")
+    });
     paragraphs.retain(|paragraph| !paragraph.is_empty());
     let reply_to = Some(message.sender_mail).filter(|address| !address.is_empty());
     let identity = format!("{} {address}", call.key);

@@ -1,4 +1,5 @@
-//! Sends the messages that people take for their colleagues. One node does it, beside the alerts and their rate limit.
+//! Sends the messages that people take for their colleagues, and the missed calls. One node does it, beside the alerts and
+//! their rate limit.
 //!
 //! A call-back lists the addresses that still need its mail. An address is removed after the server has accepted the
 //! mail, so a failover in between repeats it with the same `Message-ID`, and never loses it.
@@ -32,10 +33,6 @@ type MailKey = (Arc<str>, String);
 
 /// The server's reply to each waiting mail whose recipient it has refused or deferred.
 pub(super) type Refusals = BTreeMap<MailKey, String>;
-
-fn unsent_to(call_back: &CallBack) -> &[String] {
-    call_back.message.as_ref().map_or(&[], |message| &message.unsent_to)
-}
 
 impl Mail {
     pub(super) async fn send_messages(self: Arc<Self>) {
@@ -94,7 +91,7 @@ impl Mail {
                 Changed::Deleted(_) => None,
                 Changed::All => return,
             };
-            if stored.is_some_and(|stored| !unsent_to(&stored.value).is_empty()) {
+            if stored.is_some_and(|stored| !stored.value.unsent_to().is_empty()) {
                 return;
             }
         }
@@ -109,7 +106,7 @@ impl Mail {
             mails.iter().zip(call_backs.iter().copied()).filter(|(_, call_back)| call_back.is_pending()).collect();
         self.refusals.lock().retain(|mail, _| open.contains_key(mail));
         for ((key, address), call_back) in open {
-            if self.mailer.is_rejected() && !call_back.message.as_deref().is_some_and(Message::is_mail_refused) {
+            if self.mailer.is_rejected() && !call_back.mail().is_some_and(Message::is_mail_refused) {
                 self.change_message(key, &|message, _| note_refusal(message, address)).await;
             }
         }
@@ -149,7 +146,7 @@ impl Mail {
         let (records, feed) = (self.node.records.clone(), self.node.call_feed.clone());
         run_blocking(move || {
             let all = records.load_partial::<CallBack, CallBack>(CALL_BACKS).flatten().map(|stored| stored.value);
-            let mut waiting: Vec<CallBack> = all.filter(|one| !unsent_to(one).is_empty()).collect();
+            let mut waiting: Vec<CallBack> = all.filter(|one| !one.unsent_to().is_empty()).collect();
             waiting.retain_mut(|one| keep_call_back(&feed, one));
             waiting.sort_by_key(|one| one.call.started_ms);
             waiting
@@ -163,7 +160,7 @@ impl Mail {
         let decide = |stored: Option<&CallBack>| -> Result<Edit<CallBack>, !> {
             let Some(stored) = stored else { return Ok(Edit::Keep) };
             let mut next = stored.clone();
-            if let Some(message) = &mut next.message {
+            if let Some(message) = next.mail_mut() {
                 change(message, stored.is_pending());
             }
             Ok(if next == *stored { Edit::Keep } else { Edit::Put(next) })
@@ -175,7 +172,7 @@ impl Mail {
 }
 
 fn mails_of(call_back: &CallBack) -> impl Iterator<Item = (MailKey, &CallBack)> {
-    unsent_to(call_back).iter().map(move |address| ((call_back_key(&call_back.call), address.clone()), call_back))
+    call_back.unsent_to().iter().map(move |address| ((call_back_key(&call_back.call), address.clone()), call_back))
 }
 
 fn note_refusal(message: &mut Message, address: &String) {

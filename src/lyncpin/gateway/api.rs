@@ -20,6 +20,7 @@ pub static API: Api = Api {
         routes::commands::declare,
         routes::trace::declare,
         routes::history::declare,
+        routes::customers::declare,
         routes::log_level::declare,
         accounts::routes::declare,
         sign_on::routes::declare,

@@ -97,7 +97,7 @@ pub fn keep_call_back(feed: &CallFeed, call_back: &mut CallBack) -> bool {
     if feed.list() == CallRecords::Masked {
         call_back.closed_by = Some(String::new());
         call_back.settler = None;
-        call_back.message = None;
+        (call_back.message, call_back.missed_mail) = (None, None);
     }
     feed.privacy.keep(&mut call_back.call, now)
 }
@@ -151,7 +151,9 @@ impl CallFeed {
             whole: None,
             ..lost.call
         };
-        Some(CallBack { owed_by, accounts, ..new_call_back(self, call) })
+        let call_back = CallBack { owed_by, accounts, ..new_call_back(self, call) };
+        let is_mail_due = self.mails_missed_calls && lost.is_external && call_back.only_person().is_some();
+        Some(CallBack { is_mail_due, ..call_back })
     }
 
     fn team(&self, lost: &LostCall) -> Vec<Owner> {

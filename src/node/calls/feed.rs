@@ -44,11 +44,12 @@ pub struct CallFeed {
     pub(super) privacy: Privacy,
     pub(super) front_desk: FrontDeskScope,
     pub(super) has_outbox: bool,
+    pub mails_missed_calls: bool,
     pub(super) queue: Arc<Queue>,
     pub(super) links: Links,
     pub(super) monitored: MonitoredCalls,
     pub(crate) settings: Calls,
-    pub(crate) watches_all: bool,
+    pub watches_all: bool,
     /// The people whose calls are read through the phone page, by the keys of their records. `None`: the page has not
     /// listed them, or the site does not watch phones for them.
     pub readers: ArcSwapOption<BTreeSet<String>>,
@@ -165,6 +166,7 @@ impl CallFeed {
             privacy,
             front_desk: FrontDeskScope::from_config(config),
             has_outbox,
+            mails_missed_calls: config.mails_missed_calls(),
             queue: Arc::default(),
             links,
             monitored: MonitoredCalls::default(),

@@ -2,29 +2,48 @@
 //!
 //! Every node records every call, so that a lost node hides none. A reader of both histories keeps one entry for each id.
 
+use lyncpin_core::call_records::call_back::CallBack;
 use lyncpin_core::call_records::call_journal::{CallFailure, CallResult};
 use lyncpin_protocol::id::Timestamp;
 use serde_json::json;
 use tokio::sync::broadcast::error::RecvError;
 use tracing::warn;
 
+use super::customers::Row;
 use super::entry::{Entry, Kind};
 use super::log::LATE_MAX_MS;
 use super::recorder::Figure;
 use crate::actor::history_entries::length;
 use crate::actor::node::Node;
-use crate::calls::{CallEvent, PhoneCall, Stage};
+use crate::calls::{CALL_BACKS, CallEvent, PhoneCall, Stage};
+use crate::store::changes::Changed;
 use crate::store::job;
 
-/// Records the calls that end from now on.
+/// Records the calls that end from now on, and their call-backs.
 pub async fn follow_calls(node: &Node) -> ! {
-    let mut events = node.call_feed.subscribe();
+    let (mut events, mut call_backs) = (node.call_feed.subscribe(), node.records.follow(CALL_BACKS));
     loop {
-        match events.recv().await {
-            Ok(event) => record(node, &event),
-            Err(RecvError::Lagged(missed)) => warn!(missed, "this node's history may lack calls: it was too slow"),
-            Err(RecvError::Closed) => std::future::pending().await,
+        tokio::select! {
+            biased;
+            event = events.recv() => match event {
+                Ok(event) => record(node, &event),
+                Err(RecvError::Lagged(missed)) => warn!(missed, "this node's history may lack calls: it was too slow"),
+                Err(RecvError::Closed) => std::future::pending().await,
+            },
+            Some(changed) = call_backs.next() => if let Changed::Put(key) = changed {
+                record_call_back(node, &key);
+            },
         }
+    }
+}
+
+/// A record that changes for another reason repeats its last row, which counts once.
+fn record_call_back(node: &Node, key: &str) {
+    if let Ok(Some(stored)) = node.records.load::<CallBack>(key)
+        && let Some(row) = Row::of_call_back(&stored.value)
+        && node.clock.now().ms_from(Timestamp(row.at_ms())) <= LATE_MAX_MS
+    {
+        node.history.record_customer(row);
     }
 }
 
@@ -40,6 +59,9 @@ fn record(node: &Node, CallEvent { stage, call }: &CallEvent) {
         (Stage::Completed, Some(whole)) if whole.joined.is_empty() => {
             if job::is_worker(&node.records) {
                 node.history.count(Figure::Call, 1);
+            }
+            if let Some(row) = Row::of_call(call) {
+                node.history.record_customer(row);
             }
             // For example, a caller has given up in a queue that rang no phone.
             if whole.users.is_empty() && call.history_users.is_empty() {

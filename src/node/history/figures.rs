@@ -36,6 +36,10 @@ impl Span {
         }
     }
 
+    pub fn length_ms(self) -> u64 {
+        self.step_s() * self.shape().2 * 1_000
+    }
+
     /// Length of one point in seconds.
     pub fn step_s(self) -> u64 {
         let (ring, slots, _) = self.shape();

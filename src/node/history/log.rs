@@ -5,6 +5,7 @@ use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
+use super::customers::{Row, rows_in};
 use super::entry::{Entry, Filter};
 use crate::disk_space::require_space;
 
@@ -61,14 +62,14 @@ pub(super) fn segments(folder: &Path) -> io::Result<Vec<Segment>> {
         // The last line may be torn by a power cut.
         let text = read(last)?;
         last.bytes = memchr::memrchr(b'\n', &text).map_or(0, |end| end as u64 + 1);
-        let newest = entries(&text).next();
-        last.last_ms = newest.map_or(last.first_ms, |entry| entry.at_ms);
+        let newest = entries(&text).next().map(|entry| entry.at_ms);
+        last.last_ms = rows_in(&text).map(|row| row.at_ms()).chain(newest).max().unwrap_or(last.first_ms);
     }
     Ok(found)
 }
 
 pub(super) fn read(segment: &Segment) -> io::Result<Vec<u8>> {
-    let mut text = Vec::new();
+    let mut text = Vec::with_capacity(segment.bytes.min(FILE_BYTES_MAX) as usize);
     File::open(&segment.path)?.take(segment.bytes).read_to_end(&mut text)?;
     Ok(text)
 }
@@ -86,8 +87,7 @@ fn fitting(text: &[u8], filter: &Filter, max: usize) -> Vec<Entry> {
     found.filter(|entry| filter.fits(entry)).take(max).collect()
 }
 
-/// Adds the selected entries of these files, newest first, until there are `query.max`. A file that was deleted
-/// meanwhile is left out.
+/// Adds the selected entries of these files, newest first, until there are `query.max`.
 pub(super) fn select(segments: &[Segment], filter: &Filter, found: &mut Vec<Entry>) -> io::Result<()> {
     let query = &filter.query;
     for segment in segments.iter().rev() {
@@ -97,13 +97,31 @@ pub(super) fn select(segments: &[Segment], filter: &Filter, found: &mut Vec<Entr
         if segment.last_ms < query.since_ms || segment.first_ms > query.until_ms.saturating_add(LATE_MAX_MS) {
             continue;
         }
-        let text = match read(segment) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
-            text => text?,
-        };
-        found.extend(fitting(&text, filter, query.max - found.len()));
+        found.extend(fitting(&read_if_kept(segment)?, filter, query.max - found.len()));
     }
     Ok(())
+}
+
+/// The time of the oldest row about a customer, and the rows since this time.
+pub(super) fn customers(segments: &[Segment], since_ms: u64) -> io::Result<(Option<u64>, Vec<Row>)> {
+    let (mut oldest_ms, mut found) = (None, Vec::new());
+    for segment in segments {
+        if oldest_ms.is_none() || segment.last_ms >= since_ms {
+            let text = read_if_kept(segment)?;
+            let mut rows = rows_in(&text).peekable();
+            oldest_ms = oldest_ms.or(rows.peek().map(Row::at_ms));
+            found.extend(rows.filter(|row| row.at_ms() >= since_ms));
+        }
+    }
+    Ok((oldest_ms, found))
+}
+
+/// A file that was deleted meanwhile is empty.
+fn read_if_kept(segment: &Segment) -> io::Result<Vec<u8>> {
+    match read(segment) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
+        text => text,
+    }
 }
 
 /// Deletes files that are too old, and the oldest ones if there is no room for `more` bytes.

@@ -5,6 +5,7 @@
 
 mod calls;
 mod commands;
+mod customers;
 mod entry;
 mod figures;
 mod log;
@@ -16,6 +17,7 @@ mod tests;
 
 pub use calls::follow_calls;
 pub use commands::{Action, FailedCommand};
+pub use customers::{Customers, GroupFigures};
 pub use entry::{Entry, Kind, Query};
 pub use figures::{Point, Span};
 pub use people::{People, Tenure};

@@ -8,7 +8,9 @@ use std::time::{Duration, Instant};
 
 use lyncpin_config::{CallRecords, files};
 use parking_lot::{Condvar, Mutex, MutexGuard};
+use serde::Serialize;
 
+use super::customers::{Customers, Row};
 use super::entry::{Entry, Filter, Kind, Query};
 use super::figures::{self, Figures, Point, Slot, Span};
 use super::log::{self, Limits, Segment};
@@ -43,6 +45,23 @@ pub enum Figure {
     Switchover,
 }
 
+/// A line of the files.
+#[derive(Serialize)]
+#[serde(untagged)]
+enum Line {
+    Entry(Box<Entry>),
+    Customer(Row),
+}
+
+impl Line {
+    fn at_ms(&self) -> u64 {
+        match self {
+            Self::Entry(entry) => entry.at_ms,
+            Self::Customer(row) => row.at_ms(),
+        }
+    }
+}
+
 /// The history of this node.
 pub struct History {
     shared: Arc<Shared>,
@@ -64,7 +83,7 @@ struct Shared {
 #[derive(Default)]
 struct Inner {
     /// Oldest first. The first `being_written` of them are being written now.
-    waiting: VecDeque<Arc<Entry>>,
+    waiting: VecDeque<Arc<Line>>,
     being_written: usize,
     lost: u64,
     segments: Vec<Segment>,
@@ -174,8 +193,25 @@ impl History {
         {
             entry.user_name = people.name_at(&entry.user, entry.began_ms.unwrap_or(u64::MAX));
         }
+        if !self.shared.lock().repeats.has(&entry) {
+            self.push(Line::Entry(Box::new(entry)));
+        }
+    }
+
+    pub(super) fn record_customer(&self, row: Row) {
+        if self.has_calls() {
+            self.push(Line::Customer(row));
+        }
+    }
+
+    /// Whether the settings let it record calls.
+    pub fn has_calls(&self) -> bool {
+        self.calls != CallRecords::Off && self.shared.limits.days_max > 0
+    }
+
+    fn push(&self, line: Line) {
         let mut inner = self.shared.lock();
-        if inner.is_closed || inner.repeats.has(&entry) {
+        if inner.is_closed {
             return;
         }
         if inner.waiting.len() >= WAITING_MAX {
@@ -183,7 +219,7 @@ impl History {
             inner.being_written = inner.being_written.saturating_sub(1);
             inner.lost += 1;
         }
-        inner.waiting.push_back(Arc::new(entry));
+        inner.waiting.push_back(Arc::new(line));
         if inner.waiting.len() == 1 {
             self.shared.wake.notify_all();
         }
@@ -215,13 +251,13 @@ impl History {
     /// The selected entries, newest first. Reads files, so call it on a thread that may wait. `Err`: a file cannot
     /// be read.
     pub fn select(&self, query: &Query) -> Result<Vec<Entry>, String> {
-        let (waiting, segments): (Vec<Arc<Entry>>, _) = {
-            let inner = self.shared.lock();
-            (inner.waiting.iter().cloned().collect(), inner.segments.clone())
-        };
+        let (waiting, segments) = self.contents();
         let filter = Filter::new(query.clone(), self.lookup());
-        let fitting = waiting.iter().rev().filter(|entry| filter.fits(entry)).take(query.max);
-        let mut found: Vec<Entry> = fitting.map(|entry| (**entry).clone()).collect();
+        let entries = waiting
+            .iter()
+            .rev()
+            .filter_map(|line| if let Line::Entry(entry) = &**line { Some(&**entry) } else { None });
+        let mut found: Vec<Entry> = entries.filter(|entry| filter.fits(entry)).take(query.max).cloned().collect();
         let Some(folder) = &self.shared.folder else { return Ok(found) };
         let select = move |folder: &Path| {
             log::select(&segments, &filter, &mut found)?;
@@ -229,6 +265,26 @@ impl History {
         };
         files::attempt(folder, files::BULK_TIMEOUT, select)
             .map_err(|error| format!("its history cannot be read: {error}"))
+    }
+
+    /// The rows about customers since this time. Reads files, so call it on a thread that may wait.
+    pub fn customers(&self, since_ms: u64) -> io::Result<Customers> {
+        let (waiting, segments) = self.contents();
+        let (oldest_ms, mut rows) = match &self.shared.folder {
+            Some(folder) => files::attempt(folder, files::BULK_TIMEOUT, move |_| log::customers(&segments, since_ms))?,
+            None => (None, Vec::new()),
+        };
+        let unwritten =
+            waiting.iter().filter_map(|line| if let Line::Customer(row) = &**line { Some(row) } else { None });
+        let oldest_ms = oldest_ms.or(unwritten.clone().next().map(Row::at_ms));
+        rows.extend(unwritten.filter(|row| row.at_ms() >= since_ms).cloned());
+        Ok(Customers::new(oldest_ms, rows))
+    }
+
+    /// The lines in memory, oldest first, and the files.
+    fn contents(&self) -> (Vec<Arc<Line>>, Vec<Segment>) {
+        let inner = self.shared.lock();
+        (inner.waiting.iter().cloned().collect(), inner.segments.clone())
     }
 
     /// False: the history is off, or only in memory.
@@ -326,7 +382,7 @@ impl Writer {
         let (entries, mut segments) = {
             let mut inner = self.shared.lock();
             inner.being_written = inner.waiting.len().min(BATCH_MAX);
-            let entries: Vec<Arc<Entry>> = inner.waiting.iter().take(BATCH_MAX).cloned().collect();
+            let entries: Vec<Arc<Line>> = inner.waiting.iter().take(BATCH_MAX).cloned().collect();
             (entries, inner.segments.clone())
         };
         let written = self.append_or_prune(&entries, &mut segments);
@@ -379,9 +435,9 @@ impl Writer {
     }
 
     /// Appends these entries to the files. Without entries, it deletes the files that are too old, if that is due.
-    fn append_or_prune(&mut self, entries: &[Arc<Entry>], segments: &mut Vec<Segment>) -> io::Result<()> {
+    fn append_or_prune(&mut self, entries: &[Arc<Line>], segments: &mut Vec<Segment>) -> io::Result<()> {
         let is_due = self.pruned.is_none_or(|at| at.elapsed() >= PRUNE_EVERY);
-        let written = match entries.iter().map(|entry| entry.at_ms).max() {
+        let written = match entries.iter().map(|line| line.at_ms()).max() {
             Some(newest_ms) => {
                 let mut lines = Vec::new();
                 for entry in entries {

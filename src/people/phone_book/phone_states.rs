@@ -26,6 +26,8 @@ pub struct PhoneStates {
     ringing: RwLock<BTreeMap<(u64, u64), String>>,
     /// The destination of each of these whose calls are forwarded.
     forwardings: RwLock<BTreeMap<(u64, u64), String>>,
+    /// Whether each of these is forwarded or has do not disturb, if that is known.
+    away: RwLock<BTreeMap<(u64, u64), bool>>,
 }
 
 #[derive(Default)]
@@ -77,6 +79,12 @@ impl PhoneSummary {
     fn is_ringing(&self) -> bool {
         matches!(self.state(), PhoneState::Ringing | PhoneState::InCall)
             && self.calls.values().any(|call| call.local == LocalState::Alerting)
+    }
+
+    fn is_away(&self) -> Option<bool> {
+        let is_known = !self.monitors.is_empty() && !self.has_unread_settings && !self.is_out_of_service;
+        let is_away = self.is_do_not_disturb || self.is_forwarded;
+        (is_away || is_known).then_some(is_away)
     }
 
     fn state(&self) -> PhoneState {
@@ -142,9 +150,11 @@ impl PhoneStates {
                 states.remove(&former.entry);
                 self.ringing.write().remove(&former.entry);
                 self.forwardings.write().remove(&former.entry);
+                self.away.write().remove(&former.entry);
             }
             if let Some((seen, phone)) = present {
                 let state = phone.state();
+                self.away.write().extend(phone.is_away().map(|is_away| (seen.entry, is_away)));
                 if phone.is_ringing() {
                     self.ringing.write().insert(seen.entry, phone.appearance.sip);
                 }
@@ -173,6 +183,11 @@ impl PhoneStates {
         let forwardings = self.forwardings.read();
         let (_, destination) = forwardings.range((user, 0)..=(user, u64::MAX)).next_back()?;
         Some(destination.clone())
+    }
+
+    /// Whether a user's phone is forwarded or has do not disturb, also during a call. `None`: no session has read that.
+    pub fn is_away(&self, user: u64) -> Option<bool> {
+        self.away.read().range((user, 0)..=(user, u64::MAX)).map(|(_, is_away)| *is_away).max()
     }
 
     /// The state at the last refresh. `user`: from [`user_hash`].

@@ -34,6 +34,7 @@ pub fn entry_view(contact: Contact, state: PhoneState, presence: Option<ShownPre
         numbers,
         state,
         presence,
+        away_text: String::new(),
     }
 }
 
@@ -99,6 +100,10 @@ pub struct DirectoryEntryView {
     #[serde(default)]
     #[schema(required)]
     pub presence: Option<ShownPresenceView>,
+    /// The person's line of text while the phone is forwarded or has do not disturb. Only the phone page has it.
+    #[serde(default)]
+    #[schema(required)]
+    pub away_text: String,
 }
 
 /// A person's presence in Lync.

@@ -266,7 +266,7 @@ impl PhonePage {
     }
 
     /// The name by which colleagues recognise a user.
-    pub(super) fn name_or_line(&self, user: &str) -> String {
+    pub(crate) fn name_or_line(&self, user: &str) -> String {
         let name = self.name_of(user);
         if name.is_empty() { self.own_phone(user).map(|phone| phone.line).unwrap_or_default() } else { name }
     }

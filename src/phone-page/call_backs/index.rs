@@ -127,6 +127,14 @@ impl CallBackIndex {
         self.by_owner.range(first..Owner::FrontDesk).map(|(queue, _)| queue.clone()).collect()
     }
 
+    /// The open ones whose mail is due, if their calls have ended by this time. Oldest first.
+    pub fn with_mail_due(&self, ended_ms: u64) -> Vec<Arc<CallBack>> {
+        let is_due = |one: &&Arc<CallBack>| one.is_mail_due && one.is_pending() && one.call.last_ms() <= ended_ms;
+        let mut due: Vec<Arc<CallBack>> = self.by_key.values().filter(is_due).cloned().collect();
+        due.sort_by_key(|one| one.call.started_ms);
+        due
+    }
+
     pub fn all(&self) -> Vec<Arc<CallBack>> {
         self.by_key.values().cloned().collect()
     }

@@ -51,8 +51,8 @@ pub(crate) struct RecipientView {
     gets_mail: bool,
 }
 
-/// The text of a message, without line breaks and control characters.
-fn one_line(text: &str) -> Result<String, PhoneError> {
+/// A person's text, without line breaks and control characters.
+pub(crate) fn one_line(text: &str) -> Result<String, PhoneError> {
     let line = text.replace(char::is_control, " ").split_whitespace().collect::<Vec<_>>().join(" ");
     if line.chars().count() > MESSAGE_CHARS_MAX {
         return Err(PhoneErrorCode::TextTooLong.refused());
@@ -186,7 +186,7 @@ impl PhonePage {
     }
 
     /// The addresses at which these users get a message by mail.
-    fn mail_addresses(&self, users: &[String]) -> Vec<String> {
+    pub(super) fn mail_addresses(&self, users: &[String]) -> Vec<String> {
         let book = self.users.phone_book_at_hand();
         let mut addresses: Vec<String> =
             users.iter().filter_map(|user| Some(book.contact_of(user)?.person.mail)).collect();
@@ -200,7 +200,7 @@ impl PhonePage {
     pub(crate) async fn follow_mail_addresses(&self) -> ! {
         let readdress = |call_back: &mut CallBack| {
             if let Some(addresses) = self.corrected_addresses(call_back)
-                && let Some(message) = &mut call_back.message
+                && let Some(message) = call_back.mail_mut()
             {
                 message.refused_to.retain(|refused| addresses.contains(refused));
                 message.unsent_to = addresses;
@@ -222,7 +222,7 @@ impl PhonePage {
 
     /// The recipients' addresses, if the mail waits for another one. Of the people who share a phone, one may then get it twice.
     fn corrected_addresses(&self, call_back: &CallBack) -> Option<Vec<String>> {
-        let waiting = &call_back.message.as_ref()?.unsent_to;
+        let waiting = call_back.unsent_to();
         if waiting.is_empty() || !self.has_mail_server {
             return None;
         }
@@ -234,7 +234,7 @@ impl PhonePage {
     }
 
     /// The SIP addresses of a message's recipients.
-    fn users_owing(&self, call_back: &CallBack) -> Vec<String> {
+    pub(super) fn users_owing(&self, call_back: &CallBack) -> Vec<String> {
         let address_of = |owner: &Owner| match owner {
             Owner::Person(person) => Some(self.people.registry.address_of(person)?.sip()),
             Owner::Queue { .. } | Owner::FrontDesk => None,

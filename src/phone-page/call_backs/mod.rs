@@ -3,6 +3,7 @@
 mod close;
 mod index;
 mod message;
+mod missed_mail;
 mod unattended;
 
 use std::collections::BTreeSet;
@@ -26,7 +27,7 @@ use tokio::time::sleep;
 
 pub(super) use self::close::Conversations;
 pub(super) use self::index::CallBackIndex;
-pub(super) use self::message::{CallBackRequest, RecipientView};
+pub(super) use self::message::{CallBackRequest, RecipientView, one_line};
 use crate::PhonePage;
 
 /// As often as a link reads its queues.
@@ -150,7 +151,7 @@ impl PhonePage {
                 }
             }
         };
-        tokio::join!(following, self.follow_removed_people(), self.follow_unattended());
+        tokio::join!(following, self.follow_removed_people(), self.follow_unattended(), self.mail_missed_calls());
     }
 
     fn read_call_back(&self, key: &Arc<str>) {

@@ -8,6 +8,7 @@ use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
 use lyncpin_core::numbers::number::Source;
 use lyncpin_core::people::access::Role;
+use lyncpin_core::people::user_index::user_hash;
 use lyncpin_core::people::user_profile::Choice;
 use lyncpin_http::Done;
 use lyncpin_http::exchange::{JsonBody, RequestBody, error_response};
@@ -102,13 +103,16 @@ struct CommandParameters {
     /// With `call` to a parking space: the `id` of the parked call. The command is refused unless that caller still waits
     /// there.
     parked_call: Option<String>,
+    /// For the front desk, with `forward`, `do_not_disturb` or `away_text`: the `id` of the colleague whose phone it changes.
+    /// Calls can only be forwarded to another colleague.
+    colleague: Option<String>,
     /// Who has written the number. Default: `program`. If the person must choose among its readings, the command is
     /// refused with the code `ambiguous_number`.
     #[param(inline)]
     source: Option<NumberSource>,
 }
 
-/// Send a command to the person's own phone.
+/// Send a command to the person's own phone. The front desk can send some to a colleague's.
 #[utoipa::path(
     post, path = "/api/v1/phone/command", operation_id = "phoneCommand", tag = "Phone",
     params(CommandHeaders, CommandParameters),
@@ -119,11 +123,15 @@ async fn command(
     State(state): Shared,
     Extension(owner): Extension<Arc<Owner>>,
     headers: HeaderMap,
-    Query(CommandParameters { ringing_call, parked_call, source }): Query<CommandParameters>,
+    Query(CommandParameters { ringing_call, parked_call, colleague, source }): Query<CommandParameters>,
     JsonBody(command): JsonBody<PhoneCommand>,
 ) -> Response {
     let call = if matches!(command, PhoneCommand::PickUp { .. }) { ringing_call } else { parked_call };
-    let action = PhoneAction::Command { command, source: source.map_or(Source::Program, Source::from), call };
+    let source = source.map_or(Source::Program, Source::from);
+    let action = match colleague {
+        Some(colleague) => PhoneAction::Cover { colleague, command, source },
+        None => PhoneAction::Command { command, source, call },
+    };
     submit(state, owner.user.clone(), &headers, action, Done::into_response).await
 }
 
@@ -188,11 +196,14 @@ async fn phone_book(
     let page = state.page();
     let finding = state.scans.run(state.backend(), move |backend| {
         let (own, own_total) =
-            page.map(|page| page.find_own_contacts(&owner.user, &search, FOUND_MAX)).unwrap_or_default();
-        let (others, total) = backend
+            page.as_ref().map(|page| page.find_own_contacts(&owner.user, &search, FOUND_MAX)).unwrap_or_default();
+        let (mut others, total) = backend
             .feature::<Users>()
             .map(|users| users.phone_book_entries(&search, None, FOUND_MAX))
             .unwrap_or_default();
+        for entry in &mut others {
+            entry.away_text = page.as_ref().map(|page| page.away_text(user_hash(&entry.user))).unwrap_or_default();
+        }
         Json(Found { total: own_total + total, entries: own.into_iter().chain(others).take(FOUND_MAX).collect() })
     });
     finding.await.into_response()

@@ -69,7 +69,7 @@ export async function fetch_json(path, query = "", parts = {}) {
 
 /**
  * An answer that is no JSON: the metrics, or a file. A file may take long.
- * @param {"/metrics" | "/api/v1/authority" | "/api/v1/backup" | "/api/v1/contacts.xlsx" | "/api/v1/history.csv" | "/api/v1/users.csv"} path
+ * @param {"/metrics" | "/api/v1/authority" | "/api/v1/backup" | "/api/v1/contacts.xlsx" | "/api/v1/history.csv" | "/api/v1/history/customers.csv" | "/api/v1/users.csv"} path
  */
 export async function fetch_blob(path, query = "") {
   const response = await request(`${path}${query}`, { headers: headers({}) });

@@ -1,6 +1,7 @@
 // The history of all nodes: graphs, and a list that can be searched and exported.
 
 import { fetch_blob, fetch_json } from "./api.js";
+import * as customers from "./customers.js";
 import { by, el, fill, save, set_text } from "./dom.js";
 import { Refused } from "./http.js";
 import { graph } from "./graph.js";
@@ -158,14 +159,20 @@ export function on_event(event) {
     setTimeout(read, 500);
 }
 
+function read_all() {
+  read();
+  customers.read(span());
+}
+
 export function begin() {
+  customers.begin();
   by("graphs").append(...Object.values(graphs).map(({ made }) => made));
   views.on_open("history", (like) => {
     if (like) by("history-search").value = like;
-    read();
+    read_all();
   });
   setInterval(() => {
-    if (views.current() === "history" && !document.hidden && !by("main").hidden) read();
+    if (views.current() === "history" && !document.hidden && !by("main").hidden) read_all();
   }, READ_MS);
   /** @type {number | undefined} */
   let typing;
@@ -175,7 +182,7 @@ export function begin() {
     typing = setTimeout(read, TYPING_MS);
   });
   by("history-form").addEventListener("submit", (event) => event.preventDefault());
-  by("span").addEventListener("change", read);
+  by("span").addEventListener("change", read_all);
   by("history-more").addEventListener("click", () => {
     rows_max = Math.min(rows_max + MORE, ROWS_MAX);
     read();

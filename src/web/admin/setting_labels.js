@@ -251,11 +251,15 @@ const USUAL = {
   "mail.password_file": ["Password"],
   "mail.from": ["Sender", "Such as `lyncpin@contoso.com`."],
   "mail.to": ["Recipients", "They get the alerts. A message goes to the colleague's address under Users."],
+  "mail.missed_calls": [
+    "Mail missed calls",
+    "A person gets a mail if an outside caller's call-back is still open after five minutes.",
+  ],
   "mail.tenant": ["Directory (tenant) ID", "Only for Microsoft 365. The password is then the client secret."],
   "mail.client_id": ["Application (client) ID", "Only for Microsoft 365."],
   "calls.watch": [
     "Watch all phones",
-    "By default, a phone is watched if a webhook, Teams, a CRM's token or its own person reads its calls. No: only people who are signed in have calls. The front desk needs Yes for the call-backs of groups, and to settle a message when any colleague calls back.",
+    "By default, a phone is watched if a webhook, Teams, a CRM's token, the mail about missed calls or its own person needs its calls. No: only people who are signed in have calls. The front desk needs Yes for the call-backs of groups, and to settle a message when any colleague calls back.",
   ],
   "calls.watch_contact_centre": ["Also at PureConnect", "This logs its users in, so they may get ACD calls."],
   "calls.list": [

@@ -4,6 +4,7 @@ import { by, fill, set_text } from "./dom.js";
 import * as icons from "./icons.js";
 import { sentence } from "./labels.js";
 import { offer_showing_passwords } from "./new_password.js";
+import * as absence from "./phone_absence.js";
 import { can, execute, show_busy, shown } from "./phone_actions.js";
 import * as call_backs from "./phone_call_backs.js";
 import * as calls from "./phone_calls.js";
@@ -37,7 +38,7 @@ const EXPIRY_CHECK_MS = 1000;
 function found_row(person) {
   if (person.typed) return people.row(person);
   const first = person.id.includes("@") ? people.pick_up_button(person) : name_button(person);
-  return people.row(person, first, people.star(person));
+  return people.row(person, first, absence.cover_button(person), people.star(person));
 }
 
 const search = new Search(by("dial-text"), by("dial-found"), found_row);
@@ -150,6 +151,7 @@ function draw(phone) {
   by("dial").hidden = !can("call");
   calls.show();
   show_switches(phone);
+  absence.show(phone);
   show_busy();
   if (listed(phone) !== listed(before)) show_lists();
   void link.offer();
@@ -225,24 +227,25 @@ by("dial").addEventListener("submit", async (event) => {
 });
 for (const list of [by("dial-found"), by("recent-calls")])
   on_button(list, (button) => {
+    const covered = search.people.find(({ id }) => id === button.cover);
+    if (covered) return absence.prompt_cover(covered);
     if (button.number && by("dial-text").value) end_search();
     people.act_on_row(button);
   });
 
 for (const list of [by("ringing"), by("favourites"), by("colleagues")])
   on_button(list, (button) => {
-    const person = [...shown.people.favourites, ...shown.people.colleagues].find(
-      ({ number }) => number === button.number,
-    );
+    const all = [...shown.people.favourites, ...shown.people.colleagues];
+    const covered = all.find(({ id }) => id === button.cover);
+    if (covered) return absence.prompt_cover(covered);
+    const person = all.find(({ number }) => number === button.number);
     if (!calls.offer_transfer(person)) people.act_on_row(button);
   });
 
 by("quiet").addEventListener("change", () => execute({ do: "do_not_disturb", is_on: by("quiet").checked }));
 by("forward").addEventListener("click", () => {
   if (shown.phone?.forwarded_to) return void execute({ do: "forward", number: null });
-  prompt.prompt_number(t("do_forward"), [
-    { label: "forward_start", run: (number) => execute({ do: "forward", number }) },
-  ]);
+  absence.prompt_own();
 });
 
 for (const button of document.querySelectorAll("[data-closes]"))

@@ -1,6 +1,7 @@
 // The lists of favourites and colleagues, and the calls that ring at their phones.
 
 import { by, el } from "./dom.js";
+import { cover_button } from "./phone_absence.js";
 import { can, shown } from "./phone_actions.js";
 import { follow_calls, shortcut_of } from "./phone_keyboard.js";
 import { t } from "./phone_language.js";
@@ -55,8 +56,8 @@ const rows_of = (list, people) =>
   changed_rows(
     list,
     people,
-    (person) => row({ ...person, department: "" }, star(person)),
-    (person) => [can("call"), star_of(person)],
+    (person) => row({ ...person, department: "" }, cover_button(person), star(person)),
+    (person) => [can("call"), can("cover"), star_of(person)],
   );
 
 export function show() {

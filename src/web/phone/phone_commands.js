@@ -100,3 +100,13 @@ export async function command(what, phone, call) {
     if (error instanceof SignedOut || !is_fulfilled(what, phone())) throw error;
   }
 }
+
+/**
+ * Sends the front desk's command to a colleague's phone.
+ * @param {string} colleague
+ * @param {Api.PhoneCommand} what
+ */
+export function command_for(colleague, what) {
+  const query = new URLSearchParams({ source: "person", colleague });
+  return send_with_retries("POST", `/api/v1/phone/command?${query}`, what, t(`do_${what.do}`));
+}

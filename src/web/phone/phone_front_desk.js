@@ -64,16 +64,18 @@ function queue_button(number, label, queue) {
 const length_text = (callers) => t("queue_waiting", { count: callers.length });
 
 /** @param {Api.QueueView} queue */
-function queue_row({ name, is_logged_in, is_paused, log_in_number, pause_number, callers }) {
+function queue_row({ name, is_logged_in, is_paused, log_in_number, pause_number, callers, agents = [] }) {
   const state = dotted(
     (is_logged_in || !log_in_number || callers.length > 0) && length_text(callers),
     is_logged_in ? is_paused && t("queue_paused") : log_in_number && t("queue_logged_out"),
   );
+  const names = agents.map((agent) => (agent.is_paused ? t("agent_paused", { who: agent.name }) : agent.name));
+  const of_agents = can("cover") ? el("span.quiet.agents", {}, names.join(", ") || t("agents_none")) : null;
   return el(
     "li.queue",
     { "data-key": name },
     icon("users"),
-    el("span.lines", {}, el("b", {}, name), el("span.quiet", {}, state)),
+    el("span.lines", {}, el("b", {}, name), el("span.quiet", {}, state), of_agents),
     is_logged_in ? queue_button(pause_number, is_paused ? "queue_resume" : "queue_pause", name) : null,
     queue_button(log_in_number, is_logged_in ? "queue_log_out" : "queue_log_in", name),
   );

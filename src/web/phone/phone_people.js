@@ -7,7 +7,7 @@ import { t } from "./phone_language.js";
 import { FORMATS } from "./phone_number_formats.js";
 
 /** @typedef {{ name: string, number: string, message?: Api.MessageView | null }} Party */
-/** @typedef {Pick<Api.ColleagueView, "id" | "name" | "number" | "state" | "caller"> & { department?: string, ringing_call?: string | null, forwarded_to?: string | null, presence?: Api.ShownPresenceView | null, is_further?: boolean, typed?: { title: string, about: string } }} Person */
+/** @typedef {Pick<Api.ColleagueView, "id" | "name" | "number" | "state" | "caller"> & { department?: string, ringing_call?: string | null, forwarded_to?: string | null, away_text?: string, presence?: Api.ShownPresenceView | null, is_further?: boolean, typed?: { title: string, about: string } }} Person */
 
 const TINTS = 5;
 
@@ -169,7 +169,8 @@ export function portrait(person) {
     title: name || written || who(person),
     about: dotted(department, name && !is_state_long && written, state_text(person), in_lync),
   };
-  return [face(name, state), el("span.lines", {}, el("b", {}, title), el("span.quiet", { title: about }, about))];
+  const text = person.away_text ? el("span.away", { title: person.away_text, dir: "auto" }, person.away_text) : null;
+  return [face(name, state), el("span.lines", {}, el("b", {}, title), el("span.quiet", { title: about }, about), text)];
 }
 
 /**

@@ -8,7 +8,7 @@ import { portrait } from "./phone_people.js";
 import { Search } from "./phone_search.js";
 
 /** @import { TextKey } from "./phone_language.js" */
-/** @typedef {{ label: TextKey, run: (number: string) => unknown }} Way */
+/** @typedef {{ label: TextKey, run: (number: string) => unknown, is_number_optional?: boolean }} Way */
 
 /** @type {Way[]} */
 let ways = [];
@@ -42,6 +42,7 @@ export function prompt_number(title, offered, call = "", person = undefined) {
   picked = person?.number ?? "";
   set_text(by("number-title"), title);
   set_text(by("number-problem"), "");
+  by("away-field").hidden = true;
   fill(
     by("number-ways"),
     ways.map(({ label }, at) => el(at ? "button.soft-button" : "button.call-button", { value: label }, t(label))),
@@ -67,6 +68,10 @@ on_button(by("number-found"), ({ number = "" }) => {
 by("number-form").addEventListener("submit", async (event) => {
   event.preventDefault();
   const way = ways.find(({ label }) => label === event.submitter?.getAttribute("value")) ?? ways[0];
+  if (way.is_number_optional && !picked && !by("number-text").value.trim()) {
+    by("number-dialog").close();
+    return void way.run("");
+  }
   const number = picked || (await search.number());
   if (!by("number-dialog").open) return;
   if (!number) {

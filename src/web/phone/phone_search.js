@@ -32,6 +32,7 @@ function rows_of(entry) {
     number,
     state: "unknown",
     presence: null,
+    away_text: "",
     is_further: true,
   }));
   return [person, ...further];
@@ -114,6 +115,10 @@ export class Search {
     });
   }
 
+  get people() {
+    return this.#found.people;
+  }
+
   get #text() {
     return this.field.value.trim();
   }
@@ -144,7 +149,11 @@ export class Search {
     const answer = await find(search).catch(() => null);
     for (const person of people) {
       const entry = answer?.entries.find(({ user }) => user === person.id);
-      [person.state, person.presence] = [entry?.state ?? "unknown", entry?.presence];
+      [person.state, person.presence, person.away_text] = [
+        entry?.state ?? "unknown",
+        entry?.presence,
+        entry?.away_text,
+      ];
     }
     redraw(() => this.show());
   }

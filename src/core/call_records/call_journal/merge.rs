@@ -117,6 +117,7 @@ impl PhoneCall {
             }
             if !keeps_call_back {
                 own.call_back.clone_from(&theirs.call_back);
+                own.is_lost = theirs.is_lost;
             }
         }
 

@@ -125,6 +125,9 @@ pub struct Whole {
     /// The party outside the site, with a translated number. `None`: the call is internal.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub outside_party: Option<Box<NamedParty>>,
+    /// It has ended, and an outside caller has not reached the person or team that they were last sent to.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_lost: bool,
     /// A team owes the caller this call-back. In an open call, that applies only if no link sees the end.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub call_back: Option<Box<CallBack>>,

@@ -559,7 +559,8 @@ impl MonitoredCall {
         let PhoneCall { number, name, .. } = first.entry.clone();
         let is_internal = first.is_party_inside || number.contains(['*', '#']);
         let outside_party = (!is_internal).then(|| Box::new(NamedParty { number, name, ..NamedParty::default() }));
-        call.whole = Some(Whole { users, joined: joined.to_owned(), outside_party, call_back: None });
+        let is_lost = matches!(self.loss(), Some(CallBackDecision::Lost { is_external: true, .. }));
+        call.whole = Some(Whole { users, joined: joined.to_owned(), outside_party, is_lost, call_back: None });
         Some(call)
     }
 

@@ -69,6 +69,19 @@ pub struct UserProfile {
     /// Of the people who share a phone, the one with the highest number has taken it last.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shift: Option<u64>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub absence: Option<Absence>,
+}
+
+/// What people have said about a forwarding or do not disturb. It is deleted when the phone has neither.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Absence {
+    /// One line for the colleagues, which may be empty.
+    pub text: String,
+    /// The name of the person at the front desk who has made the last change. Empty: the person has.
+    pub set_by: String,
+    pub changed_ms: u64,
 }
 
 /// A call that the person has made to ask about a held one.

@@ -202,7 +202,7 @@ async fn figures(State(state): Shared, Query(Graph { span }): Query<Graph>) -> R
 }
 
 /// `utoipa` would wrap an inline enum with a default in `allOf`.
-fn span_parameter() -> ObjectBuilder {
+pub(super) fn span_parameter() -> ObjectBuilder {
     one_of(&["hour", "day", "week", "month"])
         .description(Some("The time until now."))
         .examples(["week"])

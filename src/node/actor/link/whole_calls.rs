@@ -161,7 +161,10 @@ impl Entries<'_> {
         } else {
             self.call_back(change.parts.iter().chain(passed_by))
         };
-        let whole = Whole { users, joined, outside_party: self.outside_party(), call_back: call_back.map(Box::new) };
+        let is_lost = self.is_from_customer()
+            && self.call.end.as_ref().is_some_and(|end| call_back.is_some() || self.is_lost(end));
+        let (outside_party, call_back) = (self.outside_party(), call_back.map(Box::new));
+        let whole = Whole { users, joined, outside_party, is_lost, call_back };
         if is_recorded || whole.call_back.is_some() || !history_users.is_empty() {
             self.merge(None, PhoneCall { whole: Some(whole), history_users, ..self.of_whole() });
         }

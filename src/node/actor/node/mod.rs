@@ -181,6 +181,13 @@ impl Node {
         self.is_draining() || self.is_full()
     }
 
+    /// The name of the contact with a queue's or group's number, or else that number.
+    pub fn name_of_group(&self, group: &str) -> String {
+        let config = self.session_config.load();
+        let mut names = self.links.iter().map(|link| (self.name_of)(&config.numbers(&link.name).shown(group)));
+        names.find(|name| !name.is_empty()).unwrap_or_else(|| group.to_owned())
+    }
+
     pub fn is_full(&self) -> bool {
         self.sessions.get().is_none_or(|sessions| sessions.children_count() >= self.sessions_max)
     }

@@ -1,0 +1,249 @@
+//! Counts the calls of outside callers for each group and queue: those answered, lost and called back.
+//!
+//! Each node writes a [`Row`] for every such call into its history. A node that was down lacks some. So the nodes compare
+//! a digest for each hour, and send only the hours that differ.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+
+use lyncpin_core::call_records::call_back::CallBack;
+use lyncpin_core::call_records::call_journal::CallResult;
+use lyncpin_protocol::sip::transaction::fingerprint;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::calls::PhoneCall;
+
+const HOUR_MS: u64 = 3_600_000;
+
+/// The time at which a call began or its call-back changed, the hash of the call's key, the fact, and the call's group.
+///
+/// It names no person. In the files it is a JSON array, which a reader of entries skips.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Row(u64, u64, Fact, String);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum Fact {
+    /// With the seconds until the first answer, or else until the end.
+    Answered(u64),
+    Lost(u64),
+    /// No link has seen how it ended.
+    Unknown,
+    /// Its call-back was closed, or reopened. The last one counts.
+    Closed,
+    Reopened,
+}
+
+impl Row {
+    /// `None`: this is not the completed call of an outside caller.
+    pub(super) fn of_call(call: &PhoneCall) -> Option<Self> {
+        let whole = call.whole.as_ref()?;
+        if call.is_outgoing || whole.outside_party.is_none() || !whole.joined.is_empty() {
+            return None;
+        }
+        let wait_s = (call.answered_ms.unwrap_or(call.last_ms()).saturating_sub(call.started_ms) + 500) / 1_000;
+        let fact = match call.result() {
+            _ if whole.is_lost => Fact::Lost(wait_s),
+            CallResult::Answered | CallResult::AnsweredElsewhere => Fact::Answered(wait_s),
+            CallResult::Unknown => Fact::Unknown,
+            _ => Fact::Lost(wait_s),
+        };
+        Some(Self(call.started_ms, fingerprint(call.key.as_bytes()), fact, call.group.clone()))
+    }
+
+    /// The last closing or reopening of a missed call's call-back.
+    pub(super) fn of_call_back(call_back: &CallBack) -> Option<Self> {
+        let (fact, at_ms) = match (&call_back.message, call_back.closed_ms, call_back.reopened_ms) {
+            (None, Some(at_ms), _) => (Fact::Closed, at_ms),
+            (None, None, Some(at_ms)) => (Fact::Reopened, at_ms),
+            _ => return None,
+        };
+        Some(Self(at_ms, fingerprint(call_back.call.key.as_bytes()), fact, String::new()))
+    }
+
+    pub(super) fn at_ms(&self) -> u64 {
+        self.0
+    }
+
+    fn hour(&self) -> u64 {
+        self.0 / HOUR_MS
+    }
+}
+
+/// The rows in a file of the history, oldest first.
+pub(super) fn rows_in(text: &[u8]) -> impl Iterator<Item = Row> {
+    let mut start = 0;
+    let lines = memchr::memchr_iter(b'\n', text).map(move |end| &text[std::mem::replace(&mut start, end + 1)..end]);
+    lines.filter(|line| line.starts_with(b"[")).filter_map(|line| serde_json::from_slice(line).ok())
+}
+
+/// The rows of a span that one or several nodes have.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Customers {
+    /// The time of the oldest row that is kept, also before the span. `None`: there is none.
+    pub kept_since_ms: Option<u64>,
+    /// By the number of the hour since 1970.
+    digests: BTreeMap<u64, u64>,
+    /// Sorted, and without duplicates.
+    rows: Vec<Row>,
+}
+
+/// The figures of one group or queue.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct GroupFigures {
+    /// The queue's name, or the group's number. Empty: all direct calls.
+    pub group: String,
+    /// Also those whose end no node has seen, which are neither answered nor lost.
+    pub calls: u64,
+    pub answered: u64,
+    /// The caller has not reached the person or team that they were last sent to.
+    pub lost: u64,
+    /// The lost ones whose call-back is settled.
+    pub called_back: u64,
+    /// Until the first answer, or else until the caller gave up. Null: no wait is known.
+    #[schema(required)]
+    pub median_wait_s: Option<u64>,
+    /// By the hour of the day in which they began.
+    #[schema(value_type = Vec<u64>)]
+    pub lost_by_hour: [u64; 24],
+}
+
+impl Customers {
+    pub(super) fn new(kept_since_ms: Option<u64>, mut rows: Vec<Row>) -> Self {
+        rows.sort();
+        rows.dedup();
+        let mut digests = BTreeMap::new();
+        for of_hour in rows.chunk_by(|one, other| one.hour() == other.hour()) {
+            digests.insert(of_hour[0].hour(), of_hour.iter().fold(0, |sum: u64, row| sum.wrapping_add(row.0 ^ row.1)));
+        }
+        Self { kept_since_ms, digests, rows }
+    }
+
+    /// For the other node: all digests, and the rows of these hours.
+    pub fn with_only(mut self, hours: &BTreeSet<u64>) -> Self {
+        self.rows.retain(|row| hours.contains(&row.hour()));
+        self
+    }
+
+    /// The hours for which `other` may have further rows, and the beginning of the first one. `None`: there are none.
+    pub fn lacking_hours(&self, other: &Self) -> Option<(BTreeSet<u64>, u64)> {
+        let differing = other.digests.iter().filter(|(hour, digest)| self.digests.get(hour) != Some(digest));
+        let hours: BTreeSet<u64> = differing.map(|(hour, _)| *hour).collect();
+        let since_ms = hours.first()? * HOUR_MS;
+        Some((hours, since_ms))
+    }
+
+    pub fn merged(mut self, mut other: Self) -> Self {
+        let kept_since_ms = self.kept_since_ms.into_iter().chain(other.kept_since_ms).min();
+        self.rows.append(&mut other.rows);
+        Self::new(kept_since_ms, self.rows)
+    }
+
+    /// In the order of the groups' names. `offset_ms`: by how much the reader's clock is ahead of UTC.
+    pub fn figures(&self, offset_ms: i64) -> Vec<GroupFigures> {
+        let mut is_called_back = HashMap::new();
+        for Row(_, call, fact, _) in &self.rows {
+            if let Fact::Closed | Fact::Reopened = fact {
+                is_called_back.insert(*call, *fact == Fact::Closed);
+            }
+        }
+
+        let mut groups: BTreeMap<&str, (GroupFigures, Vec<u64>)> = BTreeMap::new();
+        // A node that has lagged may have another row for the same call.
+        for of_call in self.rows.chunk_by(|one, other| (one.0, one.1) == (other.0, other.1)) {
+            let Row(began_ms, call, fact, group) = &of_call[0];
+            if let Fact::Closed | Fact::Reopened = fact {
+                continue;
+            }
+            let (figures, waits) = groups.entry(group).or_default();
+            figures.calls += 1;
+            if let Fact::Answered(wait_s) = *fact {
+                figures.answered += 1;
+                waits.push(wait_s);
+            } else if let Fact::Lost(wait_s) = *fact {
+                figures.lost += 1;
+                figures.called_back += u64::from(is_called_back.get(call) == Some(&true));
+                figures.lost_by_hour[(began_ms.saturating_add_signed(offset_ms) / HOUR_MS % 24) as usize] += 1;
+                waits.push(wait_s);
+            }
+        }
+        let complete = |(group, (figures, mut waits)): (&str, (GroupFigures, Vec<u64>))| {
+            let middle = waits.len().checked_sub(1).map(|last| last / 2);
+            let median_wait_s = middle.map(|middle| *waits.select_nth_unstable(middle).1);
+            GroupFigures { group: group.to_owned(), median_wait_s, ..figures }
+        };
+        groups.into_iter().map(complete).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use lyncpin_core::call_records::call_journal::Whole;
+
+    use super::*;
+
+    fn call(key: &str, group: &str, hour: u64, answered_s: Option<u64>, is_lost: bool) -> PhoneCall {
+        let started_ms = hour * HOUR_MS;
+        PhoneCall {
+            key: key.into(),
+            group: group.into(),
+            started_ms,
+            answered_ms: answered_s.map(|seconds| started_ms + seconds * 1_000),
+            ended_ms: Some(started_ms + 60_000),
+            whole: Some(Whole { outside_party: Some(Box::default()), is_lost, ..Whole::default() }),
+            ..PhoneCall::default()
+        }
+    }
+
+    fn call_back(key: &str, closed_ms: Option<u64>, reopened_ms: Option<u64>) -> Option<Row> {
+        let call_back = CallBack { call: call(key, "", 0, None, true), closed_ms, reopened_ms, ..CallBack::default() };
+        Row::of_call_back(&call_back)
+    }
+
+    #[test]
+    fn each_outside_call_counts_once_in_its_group() {
+        let unknown = PhoneCall { result: Some(CallResult::Unknown), ..call("e", "", 9, None, false) };
+        let outgoing = PhoneCall { is_outgoing: true, ..call("f", "", 9, Some(1), false) };
+        let internal = PhoneCall { whole: Some(Whole::default()), ..call("g", "", 9, Some(1), false) };
+        let answered = call("a", "600", 9, Some(4), false);
+        let lost_after_transfer = call("b", "600", 23, Some(2), true);
+        let lost = [call("c", "600", 9, None, false), call("d", "", 9, None, true)];
+        let calls =
+            [answered.clone(), answered, lost_after_transfer, unknown, outgoing, internal].into_iter().chain(lost);
+        let later = 24 * HOUR_MS;
+        let call_backs = [("b", Some(later), None), ("d", Some(later), None), ("d", None, Some(later + 1))];
+        let call_backs = call_backs.map(|(key, closed_ms, reopened_ms)| call_back(key, closed_ms, reopened_ms));
+        let rows = calls.map(|call| Row::of_call(&call)).chain(call_backs).flatten().collect();
+
+        let figures = Customers::new(None, rows).figures(2 * HOUR_MS as i64);
+        let shown = figures.iter().map(|one| {
+            let hours = Vec::from_iter((0..24).filter(|hour| one.lost_by_hour[*hour] > 0));
+            (one.group.as_str(), [one.calls, one.answered, one.lost, one.called_back], one.median_wait_s, hours)
+        });
+        let wanted = [("", [2, 0, 1, 0], Some(60), vec![11]), ("600", [3, 1, 2, 1], Some(4), vec![1, 11])];
+        assert_eq!(Vec::from_iter(shown), wanted);
+    }
+
+    #[test]
+    fn a_node_gets_only_the_hours_in_which_it_was_down() {
+        let row = |(key, hour)| Row::of_call(&call(key, "", hour, Some(1), false));
+        let all = [("a", 1), ("b", 2), ("c", 2), ("d", 3)];
+        let other = Customers::new(Some(1), all.into_iter().filter_map(row).collect());
+        let own = Customers::new(Some(2), [all[0], all[1], all[3]].into_iter().filter_map(row).collect());
+        let (hours, since_ms) = own.lacking_hours(&other.clone().with_only(&BTreeSet::new())).unwrap();
+        assert_eq!((Vec::from_iter(hours.clone()), since_ms), (vec![2], 2 * HOUR_MS));
+        let merged = own.merged(other.clone().with_only(&hours));
+        assert_eq!(
+            (merged.lacking_hours(&other), merged.figures(0), merged.kept_since_ms),
+            (None, other.figures(0), Some(1))
+        );
+    }
+
+    #[test]
+    fn rows_and_entries_share_a_file_and_skip_each_other() {
+        let row = Row::of_call(&call("a", "600", 1, None, true)).unwrap();
+        let text = format!("{{\"at_ms\":5,\"kind\":\"node\"}}\n{}\n[7,torn", serde_json::to_string(&row).unwrap());
+        assert_eq!(Vec::from_iter(rows_in(text.as_bytes())), [row]);
+        assert_eq!(super::super::log::entries(text.as_bytes()).count(), 1);
+    }
+}
