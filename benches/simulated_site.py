@@ -1,4 +1,4 @@
-"""A pair at a simulated phone system, for the benchmarks of memory. LYNCPIN names another program than the release build."""
+"""A pair at a simulated phone system, for the benchmarks. LYNCPIN names another program than the release build."""
 
 import itertools
 import json

@@ -1,13 +1,14 @@
 """The history and its graphs."""
 
 from contextlib import suppress
+from urllib.request import Request
 
 from browser import ENTER, HOME, LEFT, TAB
 from company import Company, Page
 from gateway import ADMIN, pbx
 from lab_pair import end_calls, ring
 from lync import Refused
-from rig import until
+from rig import DIRECT, PASSWORD, TOKEN, exchange, until
 
 
 def history_is_searched(site: Company, page: Page) -> None:
@@ -116,6 +117,34 @@ def graphs_are_read_with_the_keyboard(site: Company, page: Page) -> None:
     page.has_clean_console()
 
 
-CASES = [history_is_searched, graphs_are_read_with_the_keyboard]
+def outside_calls_are_counted(site: Company, page: Page) -> None:
+    def direct() -> list[int]:
+        rows = site.admin("GET", "history/customers")["groups"]
+        return [sum(row[figure] for row in rows) for figure in ("calls", "answered", "lost")]
+
+    calls, answered, lost = direct()
+    site.begin_calls()
+    end_calls()
+    until("the node has counted them", lambda: direct()[0] == calls + 3)
+    # One of Alice's callers has given up on hold.
+    assert direct() == [calls + 3, answered + 1, lost + 2]
+    site.open("history")
+    page.has("[...document.querySelectorAll('#customers td')].slice(0, 3).map((one) => +one.innerText)", direct())
+    page.shows("#customers-says", "The history has no outside call before")
+    page.shows("#customers-part", "Lost calls by hour of the day")
+    page.is_legible("outside-calls")
+    export = Request(f"{ADMIN[1]}/api/v1/history/customers.csv", headers={"authorization": f"Bearer {TOKEN}"})
+    _, row, *gaps = DIRECT.open(export).read().decode().splitlines()
+    assert row.startswith('"","Direct calls",{},{},{},0,'.format(*direct())) and gaps, row
+    page.has_clean_console()
+
+    site.ensure_account("viewer", "viewer")
+    token = site.admin("POST", "sign-in", {"name": "viewer", "password": PASSWORD})["token"]
+    table = f"{ADMIN[1]}/api/v1/history/customers"
+    assert exchange("GET", table, token=token)[1]["gaps"] == site.admin("GET", "history/customers")["gaps"]
+    assert exchange("GET", f"{table}.csv", token=token)[0] == 403
+
+
+CASES = [history_is_searched, graphs_are_read_with_the_keyboard, outside_calls_are_counted]
 # These move sessions and stop a node, so they follow the cases of the other views.
 LATER_CASES = [call_between_two_nodes_counts_once, card_explains_a_failed_call]

@@ -1,5 +1,6 @@
 """The front desk takes messages, which reach the colleagues by their pages and through a real mail server."""
 
+import json
 import os
 import signal
 from collections.abc import Callable, Iterator
@@ -8,19 +9,11 @@ from pathlib import Path
 from typing import Any
 
 from office import PAGE, A, B, C, D, E, F, Office
-from postfix import PORT, Postfix
+from postfix import PORT, SETTINGS, Postfix
 from rig import NODES, VOTERS, exchange, insist, until
 from scripted_mail import ScriptedMail
 
-MAIL = f"""
-[mail]
-server = "127.0.0.1"
-port = {PORT}
-security = "plain"
-from = "lyncpin@contoso.com"
-to = ["telephony@contoso.com"]
-delay_s = 86400
-"""
+MAIL = "\n[mail]\n" + "".join(f"{key} = {json.dumps(value)}\n" for key, value in SETTINGS.items())
 TEXT = "Grüße: <b>the offer</b> & its price"
 
 
@@ -38,9 +31,9 @@ def restart(office: Office) -> None:
 
 
 @contextmanager
-def mail_server(office: Office) -> Iterator[Postfix]:
+def mail_server(office: Office, table: str = MAIL) -> Iterator[Postfix]:
     """It is not started yet. C has a mailbox there, and the address of A is wrong."""
-    office.further_tables = MAIL
+    office.further_tables = table
     restart(office)
     with closing(Postfix(C)) as postfix:
         yield postfix

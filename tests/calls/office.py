@@ -172,7 +172,7 @@ class Office(Asterisk):
         row = self.page_shows(phone, "recent", number=f"tel:{number}", is_pending=True)
         until("it is stored", lambda: self.page(phone, "/done", {"number": row["number"], "at_ms": row["at_ms"]}))
 
-    def do(self, phone: str, command: str, **members: str) -> None:
+    def do(self, phone: str, command: str, **members: str | bool) -> None:
         self.page(phone, "/command", {"do": command} | members)
 
     def refuses(self, problem: str, phone: str, command: str, **members: str) -> None:

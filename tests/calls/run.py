@@ -9,19 +9,23 @@ from collections.abc import Callable
 from contextlib import closing
 from pathlib import Path
 
+import absence
 import call_backs
 import cases
 import history
 import messages
+import missed_mail
 from office import Office
 from suite import chosen, run_cases
 
 USUAL: list[Callable[[Office], None]] = [
     *call_backs.CASES,
     *history.CASES,
+    *absence.CASES,
     *cases.CASES,
     call_backs.site_chooses_the_numbers_of_the_front_desk,
     *messages.CASES,
+    *missed_mail.CASES,
 ]
 BY_NAME = {case.__name__: case for case in [*USUAL, cases.upgrade, messages.rollback_keeps_a_message]}
 

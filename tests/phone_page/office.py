@@ -106,9 +106,9 @@ class Office(Asterisk):
         self.ask(f"{phone} dial {number}")
         return phone
 
-    def stores(self, family: str, value: str | None) -> None:
-        """Waits for a setting of Grace's phone in Asterisk's database."""
+    def stores(self, family: str, value: str | None, phone: str = GRACE) -> None:
+        """Waits for a setting of a phone in Asterisk's database."""
         line = f"Value: {value}" if value else "not found"
         until(
-            f"Asterisk has {value} under {family}", lambda: line in str(self.ask(f"cli database get {family} {GRACE}"))
+            f"Asterisk has {value} under {family}", lambda: line in str(self.ask(f"cli database get {family} {phone}"))
         )

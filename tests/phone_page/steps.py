@@ -955,10 +955,14 @@ class Steps:
         page.has("document.getElementById('queues-says').textContent.endsWith('1 waiting')")
         page.unfold_queues()
         page.shows("#queues", "1 waiting · You are logged out")
-        assert [queue["callers"] for queue in self.as_olive("/people")["front_desk"]["queues"]] == [[]]
+        page.has_texts("#queues .agents", "Zoë Weiß")
+        [queue] = self.as_olive("/people")["front_desk"]["queues"]
+        assert (queue["callers"], queue["agents"]) == ([], [])
         page.check("queue-of-others")
         office.picks_up(ZOE)
         self.hang_up(ben)
+        office.ask(f"cli queue pause member PJSIP/{ZOE} queue 600")
+        page.has_texts("#queues .agents", "Zoë Weiß (paused)")
         office.ask(f"cli queue remove member PJSIP/{ZOE} from 600")
         olive = f"#colleagues [data-number$='{WITHOUT_REMOTE_CONTROL}'] .quiet"
         until("Olive's page is ready", lambda: self.as_olive("")["status"] == "ready")
@@ -973,6 +977,53 @@ class Steps:
             page.has_texts(olive, words)
         page.unfold_queues(False)
         page.choose_list("recent")
+
+    def cover_for_a_colleague(self) -> None:
+        office, page = self.office, self.page
+        zoe = f"#colleagues li:has([data-number$='{ZOE}'])"
+        page.choose_list("people")
+        page.use(f"{zoe} [data-cover]")
+        page.paste("01715550", ENTER)
+        page.shows("#phone-outcome", "can only go to another colleague")
+        page.use(f"{zoe} [data-cover]")
+        page.paste("sato")
+        page.type("#away-text", MARKUP)
+        page.check("cover")
+        page.press(ENTER)
+        office.stores("CF", KENJI, ZOE)
+        page.shows(zoe, MARKUP)
+        page.check("covered")
+
+        anna = self.answer_customer("Anna Sommer")
+        page.use("[data-do=transfer]", ALT + "t")
+        page.paste("weiß")
+        page.shows("#number-found", MARKUP)
+        page.lacks("#away-field")
+        page.has("document.querySelectorAll('#phone-main img, dialog img').length", 0)
+        page.press(*BACKSPACE * len("weiß"), ESCAPE)
+        self.hang_up(anna)
+        page.use(f"{zoe} [data-cover]")
+        page.use("#number-ways [value=do_do_not_disturb]")
+        office.stores("CF", None, ZOE)
+        page.has_texts(f"{zoe} :is(.quiet, .away)", f"{ZOE} · do not disturb", MARKUP)
+        page.use(f"{zoe} [data-cover]")
+        page.use("#number-ways [value=cover_end]")
+        office.stores("DND", None, ZOE)
+        page.lacks(f"{zoe} .away")
+        page.has_texts(f"{zoe} .quiet", ZOE)
+        page.choose_list("recent")
+
+    def own_text_for_colleagues(self) -> None:
+        page = self.page
+        page.lacks("#away-part")
+        page.use("#quiet", " ")
+        page.use("#away-change")
+        page.paste("Back on Monday", ENTER)
+        page.shows("#away-part", "Back on Monday")
+        until("Olive sees it", lambda: "Back on Monday" in str(self.as_olive("/people")))
+        page.check("away")
+        page.use("#quiet", " ")
+        page.lacks("#away-part")
 
     def second_number_and_filter(self) -> None:
         page = self.page
@@ -1363,6 +1414,8 @@ DAILY = [
     Steps.transferred_call_names_both_parties,
     Steps.new_password_is_shown,
     Steps.call_shows_its_message,
+    Steps.cover_for_a_colleague,
+    Steps.own_text_for_colleagues,
 ]
 CHEAP = [Steps.numbers_in_links, Steps.rows_name_the_team, Steps.no_text_is_missing]
 COSTLY = [Steps.lost_connection, Steps.several_tabs, Steps.app, Steps.phone_without_remote_control, Steps.languages]

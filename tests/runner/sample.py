@@ -29,6 +29,7 @@ SAMPLE: Sample = {
             "caller_gives_up_in_a_queue",
             "transfer_with_consultation",
             "history_has_the_results",
+            "cover",
             "two_machines_lost",
         ],
     },

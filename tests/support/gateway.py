@@ -107,6 +107,13 @@ class Gateway(Processes):
     def stop(self, voter: int, how: signal.Signals = signal.SIGKILL) -> None:
         self.kill(f"voter{voter}", how)
 
+    def set_clocks_ahead(self, by: str) -> None:
+        """Such as `4d` or `6m`. It applies from each voter's next start."""
+        [library] = Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1")
+        later = ["env", f"LD_PRELOAD={library}", f"FAKETIME=+{by}", "FAKETIME_DONT_FAKE_MONOTONIC=1"]
+        for voter in self.voters:
+            self.launchers.setdefault(voter, []).extend(later)
+
     def start_pbx(self, *options: str) -> None:
         self.spawn("pbx", PROGRAM, "lab", "pbx", *options)
         until("the PBX runs", lambda: pbx("calls"))

@@ -5,6 +5,7 @@ shift, people use their phones and their clients. In the next shift a node fails
 command has no certain result.
 
 At Asterisk, each caller whom nobody has answered must still be in exactly one open list after a long weekend, and after a restore.
+A real Postfix then has the mails about missed calls.
 
 SEED draws the calls and the doubles' events. FAILOVERS is the number of such pairs of shifts. With 0, the day is one calm shift without
 standby monitors, so each node sees only a part of a call.
@@ -16,8 +17,9 @@ import shutil
 import signal
 import tempfile
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
 from functools import partial
 from operator import gt
 from pathlib import Path
@@ -29,7 +31,8 @@ from day_phones import TEAMS, LoggedCall, phones_of
 from day_team import Story, Team, stories
 from lync import Client
 from office import ASTERISK_KEYS, Office, Page, shows
-from phone_systems import PHONES, SYSTEMS, A, Avaya, Cisco, Csta, Genesys, RealAsterisk
+from phone_systems import PHONES, SYSTEMS, Avaya, Cisco, Csta, Genesys, RealAsterisk
+from postfix import SETTINGS, Postfix
 from rig import NODES, VOTERS, NotYet, until
 from suite import run_cases
 
@@ -139,14 +142,8 @@ class Day:
             self.pages[phone] = Page(self.office.front_end, phone, page.node)
 
     def long_weekend(self) -> None:
-        def skip_days() -> None:
-            [library] = Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1")
-            later = [f"LD_PRELOAD={library}", f"FAKETIME=+{WEEKEND_DAYS}d", "FAKETIME_DONT_FAKE_MONOTONIC=1"]
-            for launcher in self.office.services.launchers.values():
-                launcher += ["env", *later]
-
         print(f"{time.strftime('%T')} the weekend begins")
-        self.restart_site(skip_days)
+        self.restart_site(partial(self.office.services.set_clocks_ahead, f"{WEEKEND_DAYS}d"))
         self.office.until_whole()
         self.until_monitored()
         for team in self.teams:
@@ -210,6 +207,23 @@ class Day:
                 self.until_standing_by()
                 self.shift(fault)
 
+    def table_faults(self, judge: Judge) -> Iterator[str]:
+        for node in NODES:
+            yield from judge.table_faults(self.office.admin("GET", "history/customers?span=week", node=node))
+
+    def weekend_and_restore(self, friday: Judge) -> Judge:
+        """The mail server starts only now, so no settled call-back has a mail, however long the day was."""
+        with closing(Postfix(*PHONES)) as postfix:
+            postfix.start()
+            self.long_weekend()
+            judge = self.judge()
+            judge.settled = friday.settled
+            mail_faults = partial(friday.mail_faults, postfix)
+            judge.until_right(judge.crm_faults, judge.call_back_faults, partial(self.table_faults, judge), mail_faults)
+            self.restore()
+            judge.until_right(judge.call_back_faults, mail_faults)
+        return judge
+
     def run(self, failovers: int) -> None:
         self.split_teams()
         if failovers and isinstance(self.office.system, (Avaya, Cisco, Csta)):
@@ -225,15 +239,10 @@ class Day:
         if failovers > 1:
             self.kill(NODES[0])
             self.until_ready()
-        judge.until_right(judge.call_back_faults)
+        judge.until_right(judge.call_back_faults, partial(self.table_faults, judge))
 
         if type(self.office.system) is RealAsterisk:
-            self.long_weekend()
-            settled, judge = judge.settled, self.judge()
-            judge.settled = settled
-            judge.until_right(judge.crm_faults, judge.call_back_faults)
-            self.restore()
-            judge.until_right(judge.call_back_faults)
+            judge = self.weekend_and_restore(judge)
         for customer in {customer for customer, call in judge.calls.items() if call.owed_by()} - judge.settled:
             judge.press_done(customer)
         judge.until_right(judge.crm_faults, judge.call_back_faults)
@@ -244,7 +253,10 @@ def main() -> None:
     failovers = int(os.environ.get("FAILOVERS", "1"))
     print(f"SEED={seed} FAILOVERS={failovers}")
     link = ASTERISK_KEYS if system is RealAsterisk else {"standby_monitors": failovers > 0 and system is not Genesys}
-    office = Office(folder, system, link=link, with_password=PHONES, is_imported=system is RealAsterisk)
+    sections = {"mail": SETTINGS | {"missed_calls": True}} if system is RealAsterisk else {}
+    office = Office(
+        folder, system, link=link, with_password=PHONES, is_imported=system is RealAsterisk, sections=sections
+    )
     try:
         run_cases(["random_day"], lambda _: Day(office, seed).run(failovers), share_a_site=True)
     finally:

@@ -3,9 +3,11 @@
 * A customer's call has one `call.completed`, and its key is in the `call.ended` of each phone that took part. Only a call that the
   phone system has split may have further keys.
 * An outside caller who did not reach the person or team that they were last sent to gets one call-back, for that person or team.
-  There is no other.
+  There is no other. If it is one person's and stays open, that person gets one mail.
+* The history's table counts each customer once, and exactly those as lost.
 """
 
+from collections import Counter
 from collections.abc import Callable, Iterator
 from typing import Any
 
@@ -13,6 +15,7 @@ from crm import Crm
 from day_phones import LoggedCall
 from office import Page
 from phone_systems import PHONES
+from postfix import Postfix
 from rig import NotYet, until
 
 
@@ -141,6 +144,29 @@ class Judge:
             wanted = sorted(self.calls[number].owed_by()) if number in self.calls.keys() - self.settled else []
             if phones != wanted:
                 yield f"{self.named(number)}: the call-back is open for {phones} instead of {wanted}"
+
+    def table_faults(self, table: Any) -> Iterator[str]:
+        """Only Asterisk's record has the dialled number, so the groups of a double are added up."""
+        has_groups = any(call.dialled for call in self.calls.values())
+        shown: Counter[tuple[str, str]] = Counter()
+        for row in table["groups"]:
+            row["lost_in_chart"] = sum(row["lost_by_hour"])
+            for figure in ("calls", "answered", "lost", "lost_in_chart", "called_back"):
+                shown[row["group"] if has_groups else "", figure] += row[figure]
+        wanted: Counter[tuple[str, str]] = Counter()
+        for customer, call in self.calls.items():
+            is_lost = call.owed_by() or not call.talked
+            figures = ["calls", *(["lost", "lost_in_chart"] if is_lost else ["answered"])]
+            wanted.update((call.group(), one) for one in figures + ["called_back"] * (customer in self.settled))
+        if shown != wanted or table["missing"]:
+            yield f"the table has {dict(shown - wanted)} more and {dict(wanted - shown)} less. {table['missing']}"
+
+    def mail_faults(self, postfix: Postfix) -> Iterator[str]:
+        for customer, call in self.calls.items():
+            mailed = [phone for phone in PHONES for _ in postfix.mails(phone, f"Missed call from {customer}")]
+            is_of_one = len(call.owed_by()) == 1 and customer not in self.settled
+            if mailed != (wanted := sorted(call.owed_by()) if is_of_one else []):
+                yield f"{self.named(customer)}: {mailed} have a mail instead of {wanted}"
 
     def press_done(self, customer: str) -> None:
         """One person does. If the team shares one call-back, that settles it for all."""

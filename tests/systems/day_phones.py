@@ -61,6 +61,12 @@ class LoggedCall:
         """The person or team that the customer was last sent to, and has not reached."""
         return self.missed_at() | self.sent_to
 
+    def group(self) -> str:
+        """The queue or ring group of Asterisk's lab that was dialled, or an empty text. One phone after another is no group."""
+        if self.dialled.startswith("*3"):
+            return f"q{self.dialled[2:]}"
+        return self.dialled if self.dialled.startswith("*") else ""
+
     def rings(self, phone: str) -> None:
         self.phones.add(phone)
         self.unanswered.add(phone)

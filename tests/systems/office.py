@@ -104,6 +104,7 @@ class Office:
         with_password: Collection[str] = (A,),
         is_imported: bool = False,
         pace: str = "wan",
+        sections: Mapping[str, object] = {},
     ) -> None:
         """A single node applies settings at once, because it waits for no other. `link` adds keys to those of the guide."""
         self.services = Gateway(folder, VOTERS if is_pair else [1], served, restarts=True, has_tls=is_pair)
@@ -130,6 +131,7 @@ class Office:
                 "calls": calls,
                 "dial_plan": {**DIAL_PLAN, **self.system.dial_plan},
                 "webhooks": {"receivers": [RECEIVER]},
+                **sections,
             }
         )
         if is_imported:

@@ -12,6 +12,15 @@ from tempfile import mkdtemp
 from rig import until
 
 PORT = 2525
+# The section `mail` of a site that uses this server, and sends no alerts during a test.
+SETTINGS: dict[str, object] = {
+    "server": "127.0.0.1",
+    "port": PORT,
+    "security": "plain",
+    "from": "lyncpin@contoso.com",
+    "to": ["telephony@contoso.com"],
+    "delay_s": 86400,
+}
 MAIN = """
 compatibility_level = 3.6
 queue_directory = {folder}/queue
