@@ -24,6 +24,9 @@ const FAULT_BONUS: i32 = -254;
 /// A FIFO, to which keepalived writes a line for each new state.
 const STATES_FILE: &str = "states";
 const FAULT_LASTS_AFTER: Duration = Duration::from_secs(1);
+/// After this time, the lower rank has moved the address anyway.
+const RESIGN_TIMEOUT: Duration = Duration::from_millis(600);
+const RESIGN_CHECK_EVERY: Duration = Duration::from_millis(2);
 const VRRP_PID_FILE: &str = "vrrp.pid";
 const PID_FILES: [(&str, &str); 2] = [("--pid", "keepalived.pid"), ("--vrrp_pid", VRRP_PID_FILE)];
 /// Three seconds. Steps are counted instead of time, so that a machine that stood still does not blame keepalived.
@@ -113,21 +116,30 @@ impl Keepalived {
 
     /// Releases the address with an advertisement of priority 0 (RFC 5798 §6.4.3). If the other node does not take it,
     /// this one does so again.
-    pub fn resign_for(&self, time: Duration) -> std::io::Result<()> {
+    pub fn resign_for(&mut self, time: Duration) -> std::io::Result<()> {
         write_bonus(&self.folder, FAULT_BONUS)?;
+        // On a busy machine, keepalived would otherwise read the file only after the rank is back in it.
+        let deadline = Instant::now() + RESIGN_TIMEOUT;
+        while !self.is_in_fault() && Instant::now() < deadline {
+            std::thread::sleep(RESIGN_CHECK_EVERY);
+        }
         std::thread::sleep(time);
         write_rank(&self.folder, self.rank)
     }
 
-    /// True once in each [`FAULT_LASTS_AFTER`] of its fault state, in which it never takes the address.
-    pub fn has_lasting_fault(&mut self) -> bool {
+    fn is_in_fault(&mut self) -> bool {
         let mut lines = Vec::new();
         // Err: there are no more lines now.
         let _ = self.states.read_to_end(&mut lines);
         if let Some(last) = String::from_utf8_lossy(&lines).lines().next_back() {
             self.fault_at = last.contains(" FAULT").then(Instant::now);
         }
-        let is_lasting = self.fault_at.is_some_and(|at| at.elapsed() > FAULT_LASTS_AFTER);
+        self.fault_at.is_some()
+    }
+
+    /// True once in each [`FAULT_LASTS_AFTER`] of its fault state, in which it never takes the address.
+    pub fn has_lasting_fault(&mut self) -> bool {
+        let is_lasting = self.is_in_fault() && self.fault_at.is_some_and(|at| at.elapsed() > FAULT_LASTS_AFTER);
         if is_lasting {
             self.fault_at = Some(Instant::now());
         }

@@ -219,8 +219,8 @@ impl Agent {
 
     /// A lower rank alone moves the address only after three of VRRP's intervals. The machine keeps the address until
     /// the other one has it, because a client repeats an unanswered attempt to connect only after a second.
-    fn hand_over(&self) -> Result<(), AddressError> {
-        let (Some(running), Some(address)) = (&self.running, self.held) else { return Ok(()) };
+    fn hand_over(&mut self) -> Result<(), AddressError> {
+        let (Some(running), Some(address)) = (&mut self.running, self.held) else { return Ok(()) };
         info!("the node is lost, so the other one takes {address}");
         network::with_address(address, "lo", || Ok(running.resign_for(HANDOVER_TIME)?))
     }
