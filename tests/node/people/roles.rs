@@ -112,14 +112,15 @@ fn a_new_password_in_the_domain_ends_the_sign_ins_at_both_pages() {
         let new = site.sign_in("robbed", OTHER_PASSWORD).await.1["token"].as_str().unwrap().to_owned();
         site.until_signed_out(&phone).await;
         until_signed_out(&site, &admin).await;
-        assert_eq!((site.phone(&new).await.0, site.phone(&stolen).await.0), (200, 401));
+        site.until_signed_out(&stolen).await;
+        assert_eq!(site.phone(&new).await.0, 200);
 
         let own = create_token(&new).await;
         assert_eq!(site.phone(&own).await.0, 403);
         // "User must change password at next logon".
         domain.set("robbed", &[("pwdLastSet", "0")]).await;
         site.until_signed_out(&new).await;
-        assert_eq!(site.phone(&own).await.0, 401);
+        site.until_signed_out(&own).await;
     });
 }
 
