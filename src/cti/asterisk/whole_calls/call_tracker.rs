@@ -107,6 +107,8 @@ struct OpenPart {
     hung_up: Option<(Timestamp, u16)>,
     /// It has stopped ringing, and its result is open.
     is_waiting: bool,
+    /// It has picked the call up, and so has not rung.
+    has_fetched: bool,
     failure: Option<CallFailure>,
 }
 
@@ -564,6 +566,7 @@ impl CallTracker {
         for at in own.iter().copied() {
             let open = &mut self.parts[at];
             open.part.is_rung_by_queue = is_rung_by_queue;
+            open.has_fetched = member.has_fetched;
             // The call that seemed outgoing has picked up an incoming one.
             if open.part.is_outgoing && member.has_fetched && own.len() == 1 && open.remote.is_none() {
                 open.part.is_outgoing = false;
@@ -619,7 +622,7 @@ impl CallTracker {
     }
 
     fn ringing_phones(&self) -> usize {
-        let called = self.parts.iter().filter(|open| open.is_called_phone());
+        let called = self.parts.iter().filter(|open| open.is_called_phone() && !open.has_fetched);
         called.filter(|open| open.part.answered_at.is_none() && !open.is_waiting).count()
     }
 
