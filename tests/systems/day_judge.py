@@ -4,7 +4,7 @@
   phone system has split may have further keys.
 * An outside caller who did not reach the person or team that they were last sent to gets one call-back, for that person or team.
   There is no other. If it is one person's and stays open, that person gets one mail.
-* The history's table counts each customer once, and exactly those as lost.
+* The history's table counts each customer once, and exactly those as lost. Of a split call, it counts the first part.
 """
 
 from collections import Counter
@@ -150,14 +150,18 @@ class Judge:
         has_groups = any(call.dialled for call in self.calls.values())
         shown: Counter[tuple[str, str]] = Counter()
         for row in table["groups"]:
+            # The lab's hunt is two plain calls in turn, which Asterisk's events do not always show as a group.
+            group = row["group"] if has_groups and not row["group"].startswith("69") else ""
             row["lost_in_chart"] = sum(row["lost_by_hour"])
             for figure in ("calls", "answered", "lost", "lost_in_chart", "called_back"):
-                shown[row["group"] if has_groups else "", figure] += row[figure]
+                shown[group, figure] += row[figure]
         wanted: Counter[tuple[str, str]] = Counter()
         for customer, call in self.calls.items():
-            is_lost = call.owed_by() or not call.talked
-            figures = ["calls", *(["lost", "lost_in_chart"] if is_lost else ["answered"])]
-            wanted.update((call.group(), one) for one in figures + ["called_back"] * (customer in self.settled))
+            if not call.talked or (call.owed_by() and not call.is_split):
+                figures = ["lost", "lost_in_chart", *(["called_back"] if customer in self.settled else [])]
+            else:
+                figures = ["answered"]
+            wanted.update((call.group(), figure) for figure in ["calls", *figures])
         if shown != wanted or table["missing"]:
             yield f"the table has {dict(shown - wanted)} more and {dict(wanted - shown)} less. {table['missing']}"
 

@@ -62,7 +62,7 @@ class LoggedCall:
         return self.missed_at() | self.sent_to
 
     def group(self) -> str:
-        """The queue or ring group of Asterisk's lab that was dialled, or an empty text. One phone after another is no group."""
+        """The queue or ring group of Asterisk's lab that was dialled, or an empty text."""
         if self.dialled.startswith("*3"):
             return f"q{self.dialled[2:]}"
         return self.dialled if self.dialled.startswith("*") else ""
