@@ -70,11 +70,19 @@ impl Row {
     }
 }
 
-/// The rows in a file of the history, oldest first.
-pub(super) fn rows_in(text: &[u8]) -> impl Iterator<Item = Row> {
+/// The rows in a file of the history whose time is wanted, oldest first. The others are not decoded.
+pub(super) fn rows_in(text: &[u8], is_wanted: impl Fn(u64) -> bool) -> impl Iterator<Item = Row> {
     let mut start = 0;
     let lines = memchr::memchr_iter(b'\n', text).map(move |end| &text[std::mem::replace(&mut start, end + 1)..end]);
-    lines.filter(|line| line.starts_with(b"[")).filter_map(|line| serde_json::from_slice(line).ok())
+    lines.filter_map(move |line| {
+        let at_ms = serde_json::from_slice(line.strip_prefix(b"[")?.split(|byte| *byte == b',').next()?).ok()?;
+        is_wanted(at_ms).then(|| serde_json::from_slice(line).ok())?
+    })
+}
+
+/// Whether a time is in one of these hours since 1970. An empty set has all hours.
+pub(super) fn is_in(hours: &BTreeSet<u64>, at_ms: u64) -> bool {
+    hours.is_empty() || hours.contains(&(at_ms / HOUR_MS))
 }
 
 /// The rows of a span that one or several nodes have.
@@ -243,7 +251,8 @@ mod tests {
     fn rows_and_entries_share_a_file_and_skip_each_other() {
         let row = Row::of_call(&call("a", "600", 1, None, true)).unwrap();
         let text = format!("{{\"at_ms\":5,\"kind\":\"node\"}}\n{}\n[7,torn", serde_json::to_string(&row).unwrap());
-        assert_eq!(Vec::from_iter(rows_in(text.as_bytes())), [row]);
+        assert_eq!(Vec::from_iter(rows_in(text.as_bytes(), |_| true)), [row]);
+        assert_eq!(rows_in(text.as_bytes(), |at_ms| is_in(&[2].into(), at_ms)).count(), 0);
         assert_eq!(super::super::log::entries(text.as_bytes()).count(), 1);
     }
 }

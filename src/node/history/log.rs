@@ -1,11 +1,12 @@
 //! The files of the history: JSON lines, in a new file each day and whenever one is long.
 
+use std::collections::BTreeSet;
 use std::fs::{self, DirBuilder, File, OpenOptions};
 use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
-use super::customers::{Row, rows_in};
+use super::customers::{Row, is_in, rows_in};
 use super::entry::{Entry, Filter};
 use crate::disk_space::require_space;
 
@@ -63,7 +64,7 @@ pub(super) fn segments(folder: &Path) -> io::Result<Vec<Segment>> {
         let text = read(last)?;
         last.bytes = memchr::memrchr(b'\n', &text).map_or(0, |end| end as u64 + 1);
         let newest = entries(&text).next().map(|entry| entry.at_ms);
-        last.last_ms = rows_in(&text).map(|row| row.at_ms()).chain(newest).max().unwrap_or(last.first_ms);
+        last.last_ms = rows_in(&text, |_| true).map(|row| row.at_ms()).chain(newest).max().unwrap_or(last.first_ms);
     }
     Ok(found)
 }
@@ -102,15 +103,18 @@ pub(super) fn select(segments: &[Segment], filter: &Filter, found: &mut Vec<Entr
     Ok(())
 }
 
-/// The time of the oldest row about a customer, and the rows since this time.
-pub(super) fn customers(segments: &[Segment], since_ms: u64) -> io::Result<(Option<u64>, Vec<Row>)> {
+/// The time of the oldest row about a customer, and the rows of these hours since this time.
+pub(super) fn customers(
+    segments: &[Segment],
+    since_ms: u64,
+    hours: &BTreeSet<u64>,
+) -> io::Result<(Option<u64>, Vec<Row>)> {
     let (mut oldest_ms, mut found) = (None, Vec::new());
     for segment in segments {
         if oldest_ms.is_none() || segment.last_ms >= since_ms {
             let text = read_if_kept(segment)?;
-            let mut rows = rows_in(&text).peekable();
-            oldest_ms = oldest_ms.or(rows.peek().map(Row::at_ms));
-            found.extend(rows.filter(|row| row.at_ms() >= since_ms));
+            oldest_ms = oldest_ms.or_else(|| Some(rows_in(&text, |_| true).next()?.at_ms()));
+            found.extend(rows_in(&text, |at_ms| at_ms >= since_ms && is_in(hours, at_ms)));
         }
     }
     Ok((oldest_ms, found))

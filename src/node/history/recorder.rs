@@ -1,6 +1,6 @@
 //! Records entries and figures without waiting for the disk, and reads them.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
@@ -267,11 +267,14 @@ impl History {
             .map_err(|error| format!("its history cannot be read: {error}"))
     }
 
-    /// The rows about customers since this time. Reads files, so call it on a thread that may wait.
-    pub fn customers(&self, since_ms: u64) -> io::Result<Customers> {
+    /// The rows about customers since this time. With `hours`, the files' other rows are left out. Reads files, so call
+    /// it on a thread that may wait.
+    pub fn customers(&self, since_ms: u64, hours: BTreeSet<u64>) -> io::Result<Customers> {
         let (waiting, segments) = self.contents();
         let (oldest_ms, mut rows) = match &self.shared.folder {
-            Some(folder) => files::attempt(folder, files::BULK_TIMEOUT, move |_| log::customers(&segments, since_ms))?,
+            Some(folder) => {
+                files::attempt(folder, files::BULK_TIMEOUT, move |_| log::customers(&segments, since_ms, &hours))?
+            }
             None => (None, Vec::new()),
         };
         let unwritten =

@@ -38,7 +38,8 @@ async fn answer(backend: Arc<NodeBackend>, from: String, request: Box<RawValue>)
             encode_reply(&spawn_blocking(move || backend.node.history.select(&query)).await??)
         }
         AdminRequest::Customers { since_ms, hours } => {
-            let reading = move || backend.node.history.customers(since_ms).map(|all| all.with_only(&hours));
+            let reading =
+                move || backend.node.history.customers(since_ms, hours.clone()).map(|all| all.with_only(&hours));
             encode_reply(&spawn_blocking(reading).await??)
         }
         AdminRequest::Certify { public_key } => encode_reply(&backend.features.setup.certify(&from, &public_key)),

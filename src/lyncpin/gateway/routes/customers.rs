@@ -126,7 +126,8 @@ async fn of_all_nodes(node: &Arc<Node>, since_ms: u64) -> Result<(Customers, Vec
         request_all::<Customers>(pair, &AdminRequest::Customers { since_ms, hours: BTreeSet::new() }).await
     };
     let reading = node.clone();
-    let (own, others) = tokio::join!(run_blocking(move || reading.history.customers(since_ms)), digests);
+    let (own, others) =
+        tokio::join!(run_blocking(move || reading.history.customers(since_ms, BTreeSet::new())), digests);
     let (mut all, mut missing) = (own.map_err(ApiError::failed)?, Vec::new());
     for (name, mut other) in others {
         if let (Ok(digests), Some(pair)) = (&other, &node.pair)
