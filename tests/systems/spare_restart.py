@@ -1,4 +1,4 @@
-"""After the restart of a node or of a real Asterisk, a node follows 200 phones with a few actions for each.
+"""After the restart of a node or of a real Asterisk, a node follows 500 phones with a few actions for each.
 
 tests/run systems spare_restart [CASE]
 """
@@ -16,8 +16,10 @@ from rig import NODES, Asterisk
 from spare_site import AsteriskWithSpare, Habit, SpareOffice, has
 from suite import run_cases
 
-PHONES = [str(int(A) + at) for at in range(200)]
+PHONES = [str(int(A) + at) for at in range(500)]
 ACTIONS_MAX = 5
+# This query puts a phone in service, before its configuration is read again.
+FIRST_QUERIES = 1
 
 
 class Site(SpareOffice):
@@ -55,7 +57,7 @@ def asterisk(site: Site) -> None:
         primary.ask("start")
 
     actions = site.actions_after(primary, restart) / len(NODES)
-    assert actions <= ACTIONS_MAX, f"{actions} actions of a node for each phone"
+    assert actions <= FIRST_QUERIES + ACTIONS_MAX, f"{actions} actions of a node for each phone"
     for phone, client in site.lync.items():
         has(f"Lync of {phone} shows its settings", client.settings, (phone in forwarded, phone in undisturbed))
 
