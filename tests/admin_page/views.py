@@ -121,6 +121,7 @@ def witness_shows_the_pair_and_no_users(site: Company, page: Page) -> None:
     page.go("settings/history")
     is_at(page, "history")
     page.lacks("#history-settings")
+    page.lacks("#customers-section")
     page.has_clean_console()
 
 

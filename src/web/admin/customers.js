@@ -28,6 +28,7 @@ function row({ group, name, calls, answered, lost, called_back, median_wait_s })
 
 /** @param {string} span */
 export async function read(span) {
+  if (by("customers-section").hidden) return;
   query = `?span=${span}&utc_offset_min=${-new Date().getTimezoneOffset()}`;
   const asked = query;
   try {

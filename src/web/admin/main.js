@@ -42,6 +42,7 @@ const NOT_AT_WITNESS = /** @type {const} */ ([
   "guide-link",
   "settings-topics",
   "history-settings",
+  "customers-section",
 ]);
 
 /** @typedef {{ node: Api.NodeView, cluster: Cluster, health: Api.Verdict, links: Api.LinkView[], refusals: Api.RefusalView[], at_ms: number }} Seen */
