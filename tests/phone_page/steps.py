@@ -146,7 +146,7 @@ class Steps:
     def colleagues(self) -> None:
         office, page = self.office, self.page
         page.choose_list("people")
-        page.use(f"#colleagues [data-number$='{ZOE}'] + button")
+        page.use(f"#colleagues [data-number$='{ZOE}'] ~ [data-do=add_favourite]")
         page.shows("#favourites li:focus-within [data-lamp=idle]")
         office.ask(f"{KENJI} dial {ZOE}")
         page.shows("#favourites", "Kenji Sato is calling")

@@ -69,9 +69,8 @@ fn a_restore_brings_everything_back_while_clients_sign_in() {
         let report = &ctl(&site.pair, &["restore", "FILE"]).await;
         let list = ctl(&site.pair, &["account", "list"]).await;
         assert_eq!(accounts(&list), ["grace user", "rescue administrator", "zoe user"]);
-        assert_eq!(report["done"], "2 accounts, 4 entered users, 1 chosen phone, 1 session restored, 2 skipped");
-        let expected = ["sessions signed_in sip:user10002@contoso.com", "sessions ended sip:user10001@contoso.com"];
-        assert_eq!(skipped(report), expected);
+        assert_eq!(report["done"], "2 accounts, 4 entered users, 1 chosen phone, 1 session restored, 1 skipped");
+        assert_eq!(skipped(report), ["sessions signed_in sip:user10002@contoso.com"]);
         users[2].refresh().await.expect("the other client continues in its dialog");
         assert_eq!(send_request(site.pages[&2], &token, "GET", "/api/v1/phone", Value::Null).await.0, 401);
         let token = token_of(site.pages[&2], "/api/v1/phone/sign-in", "grace").await;

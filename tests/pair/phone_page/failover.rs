@@ -204,7 +204,7 @@ fn a_node_that_is_alone_shows_calls_and_does_not_repeat_a_command() {
         site.pair.until_alone(1).await;
         site.pbx_request(Request::Hangup { device: PHONE.into(), call: None }).await;
         site.pbx_request(Request::Ring { device: PHONE.into(), from: Some("+14165550199".into()) }).await;
-        site.until_at(1, &zoe, |phone| phone["status"] == "ready" && phone["calls"][0]["state"] == "ringing").await;
+        site.until_at(1, &zoe, |phone| phone["status"] == "ready" && phone["calls"][0]["state"] == "incoming").await;
         assert_eq!(send().await, Some(200));
         assert_eq!(site.pair.dialled().await.len(), 1);
         site.pair.stop();
