@@ -71,7 +71,7 @@ with tempfile.TemporaryDirectory() as folder, ExitStack() as cleanup:
         time.sleep(2)
         phone.click("[data-do=end]")
         phone.lacks("#calls li")
-    phone.click(f"#colleagues [data-number$='{alice + 1}'] + button")
+    phone.click(f"#colleagues [data-number$='{alice + 1}'] ~ [data-do=add_favourite]")
     control(pbx, "dial", device=str(alice - 1), to="70")  # The parking lot.
     phone.click("#recent-calls li:last-child .person")
     control(pbx, "ring", device=str(alice + 1), **{"from": "+12065550122"})
