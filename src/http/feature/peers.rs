@@ -1,12 +1,11 @@
 //! Requests to the other node. They use the authenticated link between the voters, and the gateway there answers them.
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
 use futures_util::future::join_all;
 use lyncpin_config::site::KeyRing;
 use lyncpin_node::actor::peer_request::{PeerRequest, RequestError, call};
-use lyncpin_node::history::{Query, Span};
+use lyncpin_node::history::{Digests, Query, Span};
 use lyncpin_node::stall_timer::StallTimer;
 use lyncpin_node::store::Peers;
 use lyncpin_node::store::cluster_node::ClusterNode;
@@ -31,8 +30,8 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
 pub enum AdminRequest {
     /// Answered with a list of [`lyncpin_node::history::Entry`].
     History(Query),
-    /// Answered with [`lyncpin_node::history::Customers`], which has the rows of only these hours.
-    Customers { since_ms: u64, hours: BTreeSet<u64> },
+    /// Answered with a list of the [`lyncpin_node::history::Row`]s that the sender may lack.
+    Customers { since_ms: u64, digests: Digests },
     /// Renews the sender's certificate. Answered with a `Result` of its PEM text or `ApiError`.
     Certify { public_key: String },
     /// Answered with a list of [`lyncpin_node::history::Point`].

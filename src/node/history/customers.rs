@@ -1,9 +1,10 @@
 //! Counts the calls of outside callers for each group and queue: those answered, lost and called back.
 //!
-//! Each node writes a [`Row`] for every such call into its history. A node that was down lacks some. So the nodes compare
-//! a digest for each hour, and send only the hours that differ.
+//! Each node writes a [`Row`] for every such call into its history, and keeps them all in memory. A node that was down lacks
+//! some. So it sends a digest for each hour, and the other node returns the hours that differ.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::sync::Arc;
 
 use lyncpin_core::call_records::call_back::CallBack;
 use lyncpin_core::call_records::call_journal::CallResult;
@@ -19,7 +20,7 @@ const HOUR_MS: u64 = 3_600_000;
 ///
 /// It names no person. In the files it is a JSON array, which a reader of entries skips.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub struct Row(u64, u64, Fact, String);
+pub struct Row(u64, u64, Fact, Box<str>);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -48,7 +49,7 @@ impl Row {
             CallResult::Unknown => Fact::Unknown,
             _ => Fact::Lost(wait_s),
         };
-        Some(Self(call.started_ms, fingerprint(call.key.as_bytes()), fact, call.group.clone()))
+        Some(Self(call.started_ms, fingerprint(call.key.as_bytes()), fact, call.group.as_str().into()))
     }
 
     /// The last closing or reopening of a missed call's call-back.
@@ -58,43 +59,26 @@ impl Row {
             (None, None, Some(at_ms)) => (Fact::Reopened, at_ms),
             _ => return None,
         };
-        Some(Self(at_ms, fingerprint(call_back.call.key.as_bytes()), fact, String::new()))
+        Some(Self(at_ms, fingerprint(call_back.call.key.as_bytes()), fact, Box::default()))
     }
 
-    pub(super) fn at_ms(&self) -> u64 {
+    pub fn at_ms(&self) -> u64 {
         self.0
     }
-
-    fn hour(&self) -> u64 {
-        self.0 / HOUR_MS
-    }
 }
 
-/// The rows in a file of the history whose time is wanted, oldest first. The others are not decoded.
-pub(super) fn rows_in(text: &[u8], is_wanted: impl Fn(u64) -> bool) -> impl Iterator<Item = Row> {
-    let mut start = 0;
-    let lines = memchr::memchr_iter(b'\n', text).map(move |end| &text[std::mem::replace(&mut start, end + 1)..end]);
-    lines.filter_map(move |line| {
-        let at_ms = serde_json::from_slice(line.strip_prefix(b"[")?.split(|byte| *byte == b',').next()?).ok()?;
-        is_wanted(at_ms).then(|| serde_json::from_slice(line).ok())?
-    })
+/// The rows in a file of the history, oldest first.
+pub(super) fn rows_in(text: &[u8]) -> impl Iterator<Item = Row> {
+    let lines = text.split(|byte| *byte == b'\n').filter(|line| line.starts_with(b"["));
+    lines.filter_map(|line| serde_json::from_slice(line).ok())
 }
 
-/// Whether a time is in one of these hours since 1970. An empty set has all hours.
-pub(super) fn is_in(hours: &BTreeSet<u64>, at_ms: u64) -> bool {
-    hours.is_empty() || hours.contains(&(at_ms / HOUR_MS))
-}
+/// Sorted rows, by the number of their hour since 1970. A copy shares the hours, so it is cheap.
+#[derive(Clone, Debug, Default)]
+pub struct Customers(BTreeMap<u64, Arc<Vec<Row>>>);
 
-/// The rows of a span that one or several nodes have.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct Customers {
-    /// The time of the oldest row that is kept, also before the span. `None`: there is none.
-    pub kept_since_ms: Option<u64>,
-    /// By the number of the hour since 1970.
-    digests: BTreeMap<u64, u64>,
-    /// Sorted, and without duplicates.
-    rows: Vec<Row>,
-}
+/// The numbers of hours, each with the digest of its rows.
+pub type Digests = BTreeSet<(u64, u64)>;
 
 /// The figures of one group or queue.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -117,40 +101,40 @@ pub struct GroupFigures {
 }
 
 impl Customers {
-    pub(super) fn new(kept_since_ms: Option<u64>, mut rows: Vec<Row>) -> Self {
-        rows.sort();
-        rows.dedup();
-        let mut digests = BTreeMap::new();
-        for of_hour in rows.chunk_by(|one, other| one.hour() == other.hour()) {
-            digests.insert(of_hour[0].hour(), of_hour.iter().fold(0, |sum: u64, row| sum.wrapping_add(row.0 ^ row.1)));
+    /// A row that it has already is ignored.
+    pub fn add(&mut self, row: Row) {
+        let of_hour = self.0.entry(row.0 / HOUR_MS).or_default();
+        if let Err(at) = of_hour.binary_search(&row) {
+            Arc::make_mut(of_hour).insert(at, row);
         }
-        Self { kept_since_ms, digests, rows }
     }
 
-    /// For the other node: all digests, and the rows of these hours.
-    pub fn with_only(mut self, hours: &BTreeSet<u64>) -> Self {
-        self.rows.retain(|row| hours.contains(&row.hour()));
-        self
+    /// Removes the hours that have ended by this time.
+    pub(super) fn forget_until(&mut self, at_ms: u64) {
+        self.0 = self.0.split_off(&(at_ms / HOUR_MS));
     }
 
-    /// The hours for which `other` may have further rows, and the beginning of the first one. `None`: there are none.
-    pub fn lacking_hours(&self, other: &Self) -> Option<(BTreeSet<u64>, u64)> {
-        let differing = other.digests.iter().filter(|(hour, digest)| self.digests.get(hour) != Some(digest));
-        let hours: BTreeSet<u64> = differing.map(|(hour, _)| *hour).collect();
-        let since_ms = hours.first()? * HOUR_MS;
-        Some((hours, since_ms))
+    pub fn digests(&self, since_ms: u64) -> Digests {
+        let digest = |rows: &[Row]| rows.iter().fold(0, |sum: u64, row| sum.wrapping_add(row.0 ^ row.1));
+        self.0.range(since_ms / HOUR_MS..).map(|(hour, rows)| (*hour, digest(rows))).collect()
     }
 
-    pub fn merged(mut self, mut other: Self) -> Self {
-        let kept_since_ms = self.kept_since_ms.into_iter().chain(other.kept_since_ms).min();
-        self.rows.append(&mut other.rows);
-        Self::new(kept_since_ms, self.rows)
+    pub fn oldest(&self) -> Option<&Row> {
+        self.0.values().next()?.first()
+    }
+
+    /// The rows that a node with these digests may lack. The oldest row is always among them, for the span that is kept.
+    pub fn lacked_by(&self, since_ms: u64, digests: &Digests) -> Vec<Row> {
+        let own = self.digests(since_ms);
+        let differing = own.difference(digests).flat_map(|(hour, _)| self.0[hour].iter());
+        self.oldest().into_iter().chain(differing).cloned().collect()
     }
 
     /// In the order of the groups' names. `offset_ms`: by how much the reader's clock is ahead of UTC.
-    pub fn figures(&self, offset_ms: i64) -> Vec<GroupFigures> {
+    pub fn figures(&self, since_ms: u64, offset_ms: i64) -> Vec<GroupFigures> {
+        let hours = self.0.range(since_ms / HOUR_MS..).map(|(_, rows)| rows);
         let mut is_called_back = HashMap::new();
-        for Row(_, call, fact, _) in &self.rows {
+        for Row(_, call, fact, _) in hours.clone().flat_map(|rows| rows.iter()) {
             if let Fact::Closed | Fact::Reopened = fact {
                 is_called_back.insert(*call, *fact == Fact::Closed);
             }
@@ -158,12 +142,12 @@ impl Customers {
 
         let mut groups: BTreeMap<&str, (GroupFigures, Vec<u64>)> = BTreeMap::new();
         // A node that has lagged may have another row for the same call.
-        for of_call in self.rows.chunk_by(|one, other| (one.0, one.1) == (other.0, other.1)) {
+        for of_call in hours.flat_map(|rows| rows.chunk_by(|one, other| (one.0, one.1) == (other.0, other.1))) {
             let Row(began_ms, call, fact, group) = &of_call[0];
-            if let Fact::Closed | Fact::Reopened = fact {
+            if *began_ms < since_ms || matches!(fact, Fact::Closed | Fact::Reopened) {
                 continue;
             }
-            let (figures, waits) = groups.entry(group).or_default();
+            let (figures, waits) = groups.entry(&**group).or_default();
             figures.calls += 1;
             if let Fact::Answered(wait_s) = *fact {
                 figures.answered += 1;
@@ -203,6 +187,12 @@ mod tests {
         }
     }
 
+    fn with_rows(rows: impl IntoIterator<Item = Row>) -> Customers {
+        let mut customers = Customers::default();
+        rows.into_iter().for_each(|row| customers.add(row));
+        customers
+    }
+
     fn call_back(key: &str, closed_ms: Option<u64>, reopened_ms: Option<u64>) -> Option<Row> {
         let call_back = CallBack { call: call(key, "", 0, None, true), closed_ms, reopened_ms, ..CallBack::default() };
         Row::of_call_back(&call_back)
@@ -221,9 +211,9 @@ mod tests {
         let later = 24 * HOUR_MS;
         let call_backs = [("b", Some(later), None), ("d", Some(later), None), ("d", None, Some(later + 1))];
         let call_backs = call_backs.map(|(key, closed_ms, reopened_ms)| call_back(key, closed_ms, reopened_ms));
-        let rows = calls.map(|call| Row::of_call(&call)).chain(call_backs).flatten().collect();
+        let rows = calls.map(|call| Row::of_call(&call)).chain(call_backs).flatten();
 
-        let figures = Customers::new(None, rows).figures(2 * HOUR_MS as i64);
+        let figures = with_rows(rows).figures(0, 2 * HOUR_MS as i64);
         let shown = figures.iter().map(|one| {
             let hours = Vec::from_iter((0..24).filter(|hour| one.lost_by_hour[*hour] > 0));
             (one.group.as_str(), [one.calls, one.answered, one.lost, one.called_back], one.median_wait_s, hours)
@@ -234,25 +224,22 @@ mod tests {
 
     #[test]
     fn a_node_gets_only_the_hours_in_which_it_was_down() {
-        let row = |(key, hour)| Row::of_call(&call(key, "", hour, Some(1), false));
         let all = [("a", 1), ("b", 2), ("c", 2), ("d", 3)];
-        let other = Customers::new(Some(1), all.into_iter().filter_map(row).collect());
-        let own = Customers::new(Some(2), [all[0], all[1], all[3]].into_iter().filter_map(row).collect());
-        let (hours, since_ms) = own.lacking_hours(&other.clone().with_only(&BTreeSet::new())).unwrap();
-        assert_eq!((Vec::from_iter(hours.clone()), since_ms), (vec![2], 2 * HOUR_MS));
-        let merged = own.merged(other.clone().with_only(&hours));
-        assert_eq!(
-            (merged.lacking_hours(&other), merged.figures(0), merged.kept_since_ms),
-            (None, other.figures(0), Some(1))
-        );
+        let all = all.map(|(key, hour)| Row::of_call(&call(key, "", hour, Some(1), false)).unwrap());
+        let (mut other, own) = (with_rows(all.clone()), with_rows([all[1].clone(), all[3].clone()]));
+        let lacked = other.lacked_by(2 * HOUR_MS, &own.digests(2 * HOUR_MS));
+        assert_eq!(with_rows(lacked).digests(0), with_rows(all[..3].to_vec()).digests(0));
+
+        assert_eq!(other.figures(2 * HOUR_MS + 1, 0)[0].calls, 1);
+        other.forget_until(3 * HOUR_MS);
+        assert_eq!(other.oldest(), Some(&all[3]));
     }
 
     #[test]
     fn rows_and_entries_share_a_file_and_skip_each_other() {
         let row = Row::of_call(&call("a", "600", 1, None, true)).unwrap();
         let text = format!("{{\"at_ms\":5,\"kind\":\"node\"}}\n{}\n[7,torn", serde_json::to_string(&row).unwrap());
-        assert_eq!(Vec::from_iter(rows_in(text.as_bytes(), |_| true)), [row]);
-        assert_eq!(rows_in(text.as_bytes(), |at_ms| is_in(&[2].into(), at_ms)).count(), 0);
+        assert_eq!(Vec::from_iter(rows_in(text.as_bytes())), [row]);
         assert_eq!(super::super::log::entries(text.as_bytes()).count(), 1);
     }
 }

@@ -1,12 +1,11 @@
 //! The files of the history: JSON lines, in a new file each day and whenever one is long.
 
-use std::collections::BTreeSet;
 use std::fs::{self, DirBuilder, File, OpenOptions};
 use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
-use super::customers::{Row, is_in, rows_in};
+use super::customers::rows_in;
 use super::entry::{Entry, Filter};
 use crate::disk_space::require_space;
 
@@ -64,7 +63,7 @@ pub(super) fn segments(folder: &Path) -> io::Result<Vec<Segment>> {
         let text = read(last)?;
         last.bytes = memchr::memrchr(b'\n', &text).map_or(0, |end| end as u64 + 1);
         let newest = entries(&text).next().map(|entry| entry.at_ms);
-        last.last_ms = rows_in(&text, |_| true).map(|row| row.at_ms()).chain(newest).max().unwrap_or(last.first_ms);
+        last.last_ms = rows_in(&text).map(|row| row.at_ms()).chain(newest).max().unwrap_or(last.first_ms);
     }
     Ok(found)
 }
@@ -88,7 +87,8 @@ fn fitting(text: &[u8], filter: &Filter, max: usize) -> Vec<Entry> {
     found.filter(|entry| filter.fits(entry)).take(max).collect()
 }
 
-/// Adds the selected entries of these files, newest first, until there are `query.max`.
+/// Adds the selected entries of these files, newest first, until there are `query.max`. A file that was deleted
+/// meanwhile is left out.
 pub(super) fn select(segments: &[Segment], filter: &Filter, found: &mut Vec<Entry>) -> io::Result<()> {
     let query = &filter.query;
     for segment in segments.iter().rev() {
@@ -98,34 +98,13 @@ pub(super) fn select(segments: &[Segment], filter: &Filter, found: &mut Vec<Entr
         if segment.last_ms < query.since_ms || segment.first_ms > query.until_ms.saturating_add(LATE_MAX_MS) {
             continue;
         }
-        found.extend(fitting(&read_if_kept(segment)?, filter, query.max - found.len()));
+        let text = match read(segment) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
+            text => text?,
+        };
+        found.extend(fitting(&text, filter, query.max - found.len()));
     }
     Ok(())
-}
-
-/// The time of the oldest row about a customer, and the rows of these hours since this time.
-pub(super) fn customers(
-    segments: &[Segment],
-    since_ms: u64,
-    hours: &BTreeSet<u64>,
-) -> io::Result<(Option<u64>, Vec<Row>)> {
-    let (mut oldest_ms, mut found) = (None, Vec::new());
-    for segment in segments {
-        if oldest_ms.is_none() || segment.last_ms >= since_ms {
-            let text = read_if_kept(segment)?;
-            oldest_ms = oldest_ms.or_else(|| Some(rows_in(&text, |_| true).next()?.at_ms()));
-            found.extend(rows_in(&text, |at_ms| at_ms >= since_ms && is_in(hours, at_ms)));
-        }
-    }
-    Ok((oldest_ms, found))
-}
-
-/// A file that was deleted meanwhile is empty.
-fn read_if_kept(segment: &Segment) -> io::Result<Vec<u8>> {
-    match read(segment) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
-        text => text,
-    }
 }
 
 /// Deletes files that are too old, and the oldest ones if there is no room for `more` bytes.

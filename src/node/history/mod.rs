@@ -17,7 +17,7 @@ mod tests;
 
 pub use calls::follow_calls;
 pub use commands::{Action, FailedCommand};
-pub use customers::{Customers, GroupFigures};
+pub use customers::{Customers, Digests, GroupFigures, Row};
 pub use entry::{Entry, Kind, Query};
 pub use figures::{Point, Span};
 pub use people::{People, Tenure};

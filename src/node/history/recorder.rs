@@ -1,6 +1,6 @@
 //! Records entries and figures without waiting for the disk, and reads them.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::VecDeque;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
@@ -10,7 +10,7 @@ use lyncpin_config::{CallRecords, files};
 use parking_lot::{Condvar, Mutex, MutexGuard};
 use serde::Serialize;
 
-use super::customers::{Customers, Row};
+use super::customers::{Customers, Row, rows_in};
 use super::entry::{Entry, Filter, Kind, Query};
 use super::figures::{self, Figures, Point, Slot, Span};
 use super::log::{self, Limits, Segment};
@@ -87,6 +87,8 @@ struct Inner {
     being_written: usize,
     lost: u64,
     segments: Vec<Segment>,
+    /// The rows of the files, and those that wait.
+    customers: Customers,
     figures: Figures,
     sampled_ms: u64,
     repeats: Repeats,
@@ -200,6 +202,7 @@ impl History {
 
     pub(super) fn record_customer(&self, row: Row) {
         if self.has_calls() {
+            self.shared.lock().customers.add(row.clone());
             self.push(Line::Customer(row));
         }
     }
@@ -241,6 +244,7 @@ impl History {
     pub fn sample(&self, sessions: usize) {
         let now_ms = recording_ms();
         let mut inner = self.shared.lock();
+        inner.customers.forget_until(now_ms.saturating_sub(self.shared.limits.days_max * log::DAY_MS));
         let from_ms = std::mem::replace(&mut inner.sampled_ms, now_ms);
         // The clock may have been set back, or the machine was suspended.
         if from_ms > 0 && from_ms < now_ms {
@@ -251,7 +255,10 @@ impl History {
     /// The selected entries, newest first. Reads files, so call it on a thread that may wait. `Err`: a file cannot
     /// be read.
     pub fn select(&self, query: &Query) -> Result<Vec<Entry>, String> {
-        let (waiting, segments) = self.contents();
+        let (waiting, segments): (Vec<Arc<Line>>, _) = {
+            let inner = self.shared.lock();
+            (inner.waiting.iter().cloned().collect(), inner.segments.clone())
+        };
         let filter = Filter::new(query.clone(), self.lookup());
         let entries = waiting
             .iter()
@@ -267,27 +274,8 @@ impl History {
             .map_err(|error| format!("its history cannot be read: {error}"))
     }
 
-    /// The rows about customers since this time. With `hours`, the files' other rows are left out. Reads files, so call
-    /// it on a thread that may wait.
-    pub fn customers(&self, since_ms: u64, hours: BTreeSet<u64>) -> io::Result<Customers> {
-        let (waiting, segments) = self.contents();
-        let (oldest_ms, mut rows) = match &self.shared.folder {
-            Some(folder) => {
-                files::attempt(folder, files::BULK_TIMEOUT, move |_| log::customers(&segments, since_ms, &hours))?
-            }
-            None => (None, Vec::new()),
-        };
-        let unwritten =
-            waiting.iter().filter_map(|line| if let Line::Customer(row) = &**line { Some(row) } else { None });
-        let oldest_ms = oldest_ms.or(unwritten.clone().next().map(Row::at_ms));
-        rows.extend(unwritten.filter(|row| row.at_ms() >= since_ms).cloned());
-        Ok(Customers::new(oldest_ms, rows))
-    }
-
-    /// The lines in memory, oldest first, and the files.
-    fn contents(&self) -> (Vec<Arc<Line>>, Vec<Segment>) {
-        let inner = self.shared.lock();
-        (inner.waiting.iter().cloned().collect(), inner.segments.clone())
+    pub fn customers(&self) -> Customers {
+        self.shared.lock().customers.clone()
     }
 
     /// False: the history is off, or only in memory.
@@ -360,6 +348,7 @@ impl Writer {
             let stored = files::watch(&folder, files::READ_TIMEOUT, || Stored::read(&folder));
             stored.put_into(&mut self.shared.lock());
         }
+        files::watch(&folder, files::BULK_TIMEOUT, || self.read_customers());
         loop {
             let is_idle = |inner: &mut Inner| !inner.is_closed && inner.waiting.is_empty();
             self.wait(WRITE_EVERY, is_idle);
@@ -372,6 +361,19 @@ impl Writer {
             }
             let has_failed = self.shared.lock().last_error.is_some();
             self.wait(if has_failed { WRITE_EVERY } else { WRITE_DELAY }, |inner| !inner.is_closed);
+        }
+    }
+
+    /// Newest first, so that the usual spans are complete soonest.
+    fn read_customers(&self) {
+        let segments = self.shared.lock().segments.clone();
+        for segment in segments.iter().rev() {
+            match log::read(segment) {
+                Ok(text) => rows_in(&text).for_each(|row| self.shared.lock().customers.add(row)),
+                Err(error) => {
+                    tracing::warn!(file = %segment.path.display(), reason = %error, "its outside calls are not counted")
+                }
+            }
         }
     }
 
@@ -392,6 +394,10 @@ impl Writer {
 
         let (slots, changed) = {
             let mut inner = self.shared.lock();
+            let is_deleted = |former: &&Segment| segments.first().is_none_or(|first| former.first_ms < first.first_ms);
+            if let Some(last_ms) = inner.segments.iter().filter(is_deleted).map(|deleted| deleted.last_ms).max() {
+                inner.customers.forget_until(last_ms);
+            }
             inner.segments = segments;
             if written.is_ok() {
                 let done = std::mem::take(&mut inner.being_written);

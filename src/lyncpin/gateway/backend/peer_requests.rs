@@ -37,10 +37,9 @@ async fn answer(backend: Arc<NodeBackend>, from: String, request: Box<RawValue>)
         AdminRequest::History(query) => {
             encode_reply(&spawn_blocking(move || backend.node.history.select(&query)).await??)
         }
-        AdminRequest::Customers { since_ms, hours } => {
-            let reading =
-                move || backend.node.history.customers(since_ms, hours.clone()).map(|all| all.with_only(&hours));
-            encode_reply(&spawn_blocking(reading).await??)
+        AdminRequest::Customers { since_ms, digests } => {
+            spawn_blocking(move || encode_reply(&backend.node.history.customers().lacked_by(since_ms, &digests)))
+                .await?
         }
         AdminRequest::Certify { public_key } => encode_reply(&backend.features.setup.certify(&from, &public_key)),
         AdminRequest::Points { span, now_ms } => encode_reply(&backend.node.history.points(span, now_ms)),

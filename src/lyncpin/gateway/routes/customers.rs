@@ -1,14 +1,11 @@
 //! `/api/v1/history/customers`: how many outside callers each group and queue has answered and lost.
 
-use std::collections::BTreeSet;
-use std::sync::Arc;
-
 use axum::Json;
 use axum::extract::{Query, State};
 use axum::http::header;
 use axum::response::IntoResponse;
 use lyncpin_core::people::access::Role;
-use lyncpin_http::feature::peers::{AdminRequest, request_all, request_one};
+use lyncpin_http::feature::peers::{AdminRequest, request_all};
 use lyncpin_http::routes::audit::Audit;
 use lyncpin_http::routes::openapi::{Failed, Refused};
 use lyncpin_http::routes::state::{AdminState, Shared};
@@ -16,7 +13,7 @@ use lyncpin_http::routes::table::RouteTable;
 use lyncpin_http::{ApiError, Backend};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::clock::utc;
-use lyncpin_node::history::{Customers, GroupFigures, Span};
+use lyncpin_node::history::{GroupFigures, Row, Span};
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_protocol::text::csv_cell;
 use serde::{Deserialize, Serialize};
@@ -113,35 +110,24 @@ async fn collect(backend: &dyn Backend, parameters: Parameters) -> Result<Custom
     }
     let node = backend.feature::<Node>()?;
     let since_ms = since_ms.unwrap_or(node.clock.now().0.saturating_sub(span.length_ms()));
-    let (customers, missing) = of_all_nodes(&node, since_ms).await?;
-    let gaps = gaps(&node, since_ms, customers.kept_since_ms);
-    let figures = run_blocking(move || customers.figures(i64::from(utc_offset_min) * 60_000)).await;
-    let named = |figures: GroupFigures| GroupCallsView { name: node.name_of_group(&figures.group), figures };
-    Ok(CustomersView { since_ms, groups: figures.into_iter().map(named).collect(), gaps, missing })
-}
-
-async fn of_all_nodes(node: &Arc<Node>, since_ms: u64) -> Result<(Customers, Vec<MissingNodeView>), ApiError> {
-    let digests = async {
-        let Some(pair) = &node.pair else { return Vec::new() };
-        request_all::<Customers>(pair, &AdminRequest::Customers { since_ms, hours: BTreeSet::new() }).await
-    };
-    let reading = node.clone();
-    let (own, others) =
-        tokio::join!(run_blocking(move || reading.history.customers(since_ms, BTreeSet::new())), digests);
-    let (mut all, mut missing) = (own.map_err(ApiError::failed)?, Vec::new());
-    for (name, mut other) in others {
-        if let (Ok(digests), Some(pair)) = (&other, &node.pair)
-            && let Some((hours, first_ms)) = all.lacking_hours(digests)
-        {
-            other =
-                request_one(pair, &name, &AdminRequest::Customers { since_ms: since_ms.max(first_ms), hours }).await;
-        }
-        match other {
-            Ok(other) => all = run_blocking(move || all.merged(other)).await,
-            Err(error) => missing.push(MissingNodeView { node: name, why: error.to_string() }),
+    let (mut customers, mut lacked, mut missing) = (node.history.customers(), Vec::new(), Vec::new());
+    if let Some(pair) = &node.pair {
+        let request = AdminRequest::Customers { since_ms, digests: customers.digests(since_ms) };
+        for (name, answer) in request_all::<Vec<Row>>(pair, &request).await {
+            match answer {
+                Ok(rows) => lacked.extend(rows),
+                Err(error) => missing.push(MissingNodeView { node: name, why: error.to_string() }),
+            }
         }
     }
-    Ok((all, missing))
+    let counting = move || {
+        lacked.into_iter().for_each(|row| customers.add(row));
+        (customers.figures(since_ms, i64::from(utc_offset_min) * 60_000), customers.oldest().map(Row::at_ms))
+    };
+    let (figures, kept_since_ms) = run_blocking(counting).await;
+    let gaps = gaps(&node, since_ms, kept_since_ms);
+    let named = |figures: GroupFigures| GroupCallsView { name: node.name_of_group(&figures.group), figures };
+    Ok(CustomersView { since_ms, groups: figures.into_iter().map(named).collect(), gaps, missing })
 }
 
 fn gaps(node: &Node, since_ms: u64, kept_since_ms: Option<u64>) -> Vec<String> {
