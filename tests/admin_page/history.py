@@ -143,6 +143,7 @@ def outside_calls_are_counted(site: Company, page: Page) -> None:
     table = f"{ADMIN[1]}/api/v1/history/customers"
     assert exchange("GET", table, token=token)[1]["gaps"] == site.admin("GET", "history/customers")["gaps"]
     assert exchange("GET", f"{table}.csv", token=token)[0] == 403
+    site.admin("DELETE", "accounts/viewer")
 
 
 CASES = [history_is_searched, graphs_are_read_with_the_keyboard, outside_calls_are_counted]
