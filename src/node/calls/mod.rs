@@ -37,7 +37,7 @@ use crate::store::kinds::RecordType;
 
 /// Prefix of the keys of [`QueuedEvent`]. They sort by time, and the events of one call by stage.
 pub const OUTBOX: &str = RecordType::QueuedEvent.prefix();
-const JOURNALS: &str = RecordType::CallJournal.prefix();
+pub(crate) const JOURNALS: &str = RecordType::CallJournal.prefix();
 
 impl RecordBody for Journal {
     const KIND: u8 = RecordType::CallJournal as u8;

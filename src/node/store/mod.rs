@@ -162,7 +162,7 @@ impl Records {
         Some(self.propose(Change::Put { writer: self.0.incarnation, key: key.into(), expected, claims, body }))
     }
 
-    fn body_of<T: RecordBody>(&self, key: &str, value: &T) -> Result<Vec<u8>, EnvelopeError> {
+    pub(crate) fn body_of<T: RecordBody>(&self, key: &str, value: &T) -> Result<Vec<u8>, EnvelopeError> {
         // Copied, so that other threads do not wait for this one while it writes.
         let unknown = self.unknown().get(key).cloned().unwrap_or_default();
         let body = envelope::encode(T::KIND, value, &unknown)?;

@@ -42,6 +42,13 @@ impl OpenCall {
 }
 
 impl PhoneCall {
+    /// Nodes that share no store may give one call two ids. A phone system reuses its own id only after the call's end.
+    fn is_same_call(&self, other: &Self) -> bool {
+        let has_ended_before = |one: &Self, next: &Self| one.ended_ms.is_some_and(|ms| ms < next.started_ms);
+        let overlaps = !has_ended_before(self, other) && !has_ended_before(other, self);
+        self.id == other.id || (overlaps && !self.pbx_id.is_empty() && self.pbx_id == other.pbx_id)
+    }
+
     /// Takes over a newer party with its whole call, and fills in the missing details of the present one.
     fn update_party(&mut self, reported: &Self) {
         // A link that has missed the beginning may not know who has called.
@@ -213,6 +220,29 @@ impl Journal {
         false
     }
 
+    /// Adds what a node has entered in `alone` while it served alone. `base`: the journal that it had copied.
+    ///
+    /// The pair may have seen the same calls, or only their end. Both sides have sent their events already.
+    pub fn add_time_alone(&mut self, base: &Self, alone: &Self) {
+        for call in &alone.recent {
+            let mut known = self.open.iter().map(|open| &open.call).chain(&self.recent).chain(&base.recent);
+            if !known.any(|known| known.is_same_call(call)) {
+                self.add_restored(vec![call.clone()]);
+            }
+        }
+
+        for open in alone.open.iter().filter(|open| open.source.is_some() && !base.open.contains(open)) {
+            self.merge(open, Timestamp(open.call.started_ms));
+            if let Some(at) = self.index_of(open)
+                && open.call.started_ms < self.open[at].call.started_ms
+            {
+                self.open[at].call.started_ms = open.call.started_ms;
+                self.open[at].call.is_estimated = open.call.is_estimated;
+            }
+        }
+        self.tidy(&|_| true);
+    }
+
     /// Finds the open entry of a report: by its id, or else by its leg, or else by the whole call for which it rings.
     fn index_of(&self, reported: &OpenCall) -> Option<usize> {
         if let Some(at) = self.open.iter().position(|open| open.call.id == reported.call.id) {
@@ -283,6 +313,34 @@ mod tests {
             prop_assert_eq!(events, ["ringing 5101", "answered 5101", "changed 0301234", "ended 0301234"]);
             prop_assert_eq!((journal.open.len(), journal.recent.len()), (0, 1));
         }
+    }
+
+    #[test]
+    fn the_calls_of_a_time_alone_outlast_the_pair_s_change_of_their_journal() {
+        let ended = |id: &str, pbx_id: &str, started_ms: u64| PhoneCall {
+            id: id.into(),
+            pbx_id: pbx_id.into(),
+            started_ms,
+            ended_ms: Some(started_ms + 5),
+            ..PhoneCall::default()
+        };
+        let ringing = |is_partial, started_ms| {
+            let [mut report, ..] = reports("running", is_partial);
+            (report.call.started_ms, report.call.is_estimated) = (started_ms, is_partial);
+            report
+        };
+        let base = Journal { recent: vec![ended("deleted", "1", 0)], ..Journal::default() };
+        let recent = vec![ended("deleted", "1", 0), ended("twice", "2", 10), ended("only alone", "2", 20)];
+        let alone = Journal { recent, open: vec![ringing(false, 30)], ..Journal::default() };
+        let mut pair =
+            Journal { recent: vec![ended("once", "2", 11)], open: vec![ringing(true, 40)], ..Journal::default() };
+
+        pair.add_time_alone(&base, &alone);
+        assert_eq!(pair.recent, [ended("once", "2", 11), ended("only alone", "2", 20)]);
+        assert_eq!(pair.open, alone.open);
+        let once = pair.clone();
+        pair.add_time_alone(&base, &alone);
+        assert_eq!(pair, once, "a commit with an unknown result is repeated");
     }
 
     #[test]

@@ -4,7 +4,9 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use lyncpin_cluster::Body;
 use lyncpin_cluster::mutant::{Mutant, mutant};
+use lyncpin_core::call_records::call_journal::Journal;
 use lyncpin_core::failover::alone::{
     Contender, RecordKind, has_sign_ins, in_order_of_log, merge_sign_ins, move_new_sign_ins, superseded,
 };
@@ -16,6 +18,7 @@ use tracing::{info, warn};
 use crate::actor::node::Node;
 use crate::actor::node::call_service::CallReader;
 use crate::actor::record;
+use crate::calls::JOURNALS;
 use crate::runtime;
 use crate::store::detached_store::LocalRecord;
 use crate::store::rewrite::{self, edit_json, json_of};
@@ -103,8 +106,8 @@ impl Merge {
         let store = records.store();
         store.catch_up().await?;
         let superseded = self.superseded(records).await;
-        for local in local.iter_mut().filter(|local| has_sign_ins(&local.record.key)) {
-            rebase(local, store.read(&local.record.key));
+        for local in local.iter_mut() {
+            rebase(records, local);
         }
         local.retain(|LocalRecord { record, original, .. }| {
             !superseded.contains(&*record.key) && store.read(&record.key).map(|stored| stored.body) == *original
@@ -180,19 +183,36 @@ fn move_times(
     }
 }
 
-/// If the pair has changed a record with sign-ins, too, applies the local changes to the pair's version.
-fn rebase(LocalRecord { record, original, .. }: &mut LocalRecord, stored: Option<Record>) {
-    let Some(stored) = stored.filter(|stored| original.as_ref() != Some(&stored.body)) else { return };
-    let merged = edit_json(&record.body, original.as_ref(), |base, local| {
-        let stored = json_of(&stored.body)?;
-        Some(merge_sign_ins(base, &local, &stored)).filter(|merged| *merged != stored)
-    });
-    if let Some(body) = merged
-        && !mutant(Mutant::SignInsNotMerged)
-    {
+/// If the pair has changed a journal or a record with sign-ins, too, applies the local changes to the pair's version.
+fn rebase(records: &Records, LocalRecord { record, original, .. }: &mut LocalRecord) {
+    let Some(stored) = records.store().read(&record.key) else { return };
+    if original.as_ref() == Some(&stored.body) {
+        return;
+    }
+    let merged = if record.key.starts_with(JOURNALS) {
+        merged_journal(records, record, original.as_ref(), &stored)
+    } else if has_sign_ins(&record.key) && !mutant(Mutant::SignInsNotMerged) {
+        edit_json(&record.body, original.as_ref(), |base, local| {
+            let stored = json_of(&stored.body)?;
+            Some(merge_sign_ins(base, &local, &stored)).filter(|merged| *merged != stored)
+        })
+    } else {
+        None
+    };
+    if let Some(body) = merged {
         record.body = body.into();
         *original = Some(stored.body);
     }
+}
+
+/// `None`: the pair's journal lacks nothing, or one of the three cannot be read.
+fn merged_journal(records: &Records, local: &Record, original: Option<&Body>, stored: &Record) -> Option<Vec<u8>> {
+    let read = |body: &Body| part_of::<Journal, Journal>(&Record { body: body.clone(), ..local.clone() }).ok();
+    let base = original.map_or(Some(Journal::default()), read)?;
+    let stored = read(&stored.body)?;
+    let mut merged = stored.clone();
+    merged.add_time_alone(&base, &read(&local.body)?);
+    (merged != stored).then(|| records.body_of(&local.key, &merged).ok())?
 }
 
 /// A refused change does not hold back the others.
