@@ -19,6 +19,8 @@ use crate::session::effect::{Effect, RequestId};
 const READ_AGAIN_AFTER_MS: u64 = 5_000;
 /// A takeover moves all sessions at once. Their readings are spread over this time, so that they do not overload the PBX.
 const SPREAD_MS: u64 = 50_000;
+/// The same for the sessions of a lost server with mailboxes of its own. Each of their readings ends with an event.
+const LAMP_SPREAD_MS: u64 = 5_000;
 /// Least interval between two readings that pages ask for.
 const READ_GAP_MS: u64 = 1_000;
 
@@ -73,6 +75,8 @@ impl Session {
         let is_plain_watch = self.is_watch() && self.control.is_none();
         let after_ms = if self.is_watch() && (self.has_unread_settings || self.is_signing_in()) {
             0
+        } else if had_gap && has_monitor && self.pbx.has_outdated_lamp {
+            READ_AGAIN_AFTER_MS + self.appearance.phone_hash() % LAMP_SPREAD_MS
         } else if is_plain_watch || (had_gap && has_monitor) {
             READ_AGAIN_AFTER_MS
         } else if is_resumed && has_monitor {

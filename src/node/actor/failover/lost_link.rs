@@ -37,6 +37,9 @@ use crate::runtime::polls;
 pub(super) const AT_ONCE: usize = 256;
 /// The pause between two such groups, and between two checks while the sessions wait for their move.
 pub(super) const SHORT_PAUSE: Duration = Duration::from_millis(40);
+/// The same group after the loss of a separate server. The others monitor every phone already, and a session with a call
+/// or a request does not wait for its turn. So the rest moves slowly enough to delay no call.
+const IDLE_AT_ONCE: usize = 32;
 
 /// Checks the link at intervals, and moves its sessions when it is lost. It does nothing if the system has only one server.
 pub(crate) async fn run(node: &Arc<Node>, link: &LinkEntry) -> ! {
@@ -91,7 +94,7 @@ async fn leave(node: &Arc<Node>, link: &LinkEntry) {
     }
 
     // Sessions that have moved to the other node have no route here any more.
-    for group in sessions.chunks(AT_ONCE) {
+    for group in sessions.chunks(if link.is_separate_server() { IDLE_AT_ONCE } else { AT_ONCE }) {
         for session in group.iter().filter_map(|id| node.routes.session(id)) {
             session.notify(SessionNotice::LeaveLink { link: link.name.as_str().into() });
         }

@@ -136,9 +136,12 @@ impl Handler<Prioritise> for LinkActor {
         if self.machine.state() == LinkState::Up {
             self.notify_up(&session);
             self.phones.hurry(&session, self.clock.now());
-        } else if !self.sessions.is_notified_up(&session) {
-            // The link was lost again before this session's turn.
-            self.deliver(&session, FromLink::Down);
+        } else if let Some(bound) = self.sessions.of_mut(&session) {
+            bound.is_awaited = true;
+            if !bound.is_notified_up {
+                // The link was lost again before this session's turn.
+                self.deliver(&session, FromLink::Down);
+            }
         }
         self.after_step(ctx);
     }

@@ -37,6 +37,8 @@ pub(super) struct Sessions {
 pub(super) struct Bound {
     pub(super) inbox: Inbox,
     pub(super) has_calls: bool,
+    /// Its user has sent a request since the link was lost.
+    pub(super) is_awaited: bool,
     /// The session was notified that the link is up in this generation.
     pub(super) is_notified_up: bool,
 }
@@ -51,7 +53,7 @@ impl Sessions {
                 bound.is_notified_up = false;
             }
             None => {
-                let bound = Bound { inbox: Inbox::new(inbox), has_calls, is_notified_up: false };
+                let bound = Bound { inbox: Inbox::new(inbox), has_calls, is_awaited: false, is_notified_up: false };
                 self.bound.insert(session, Box::new(bound));
             }
         }
@@ -78,10 +80,10 @@ impl Sessions {
         self.bound.get_mut(session).map(Box::as_mut)
     }
 
-    /// Those with calls come first. Then they are sorted by id, so that the simulator can repeat a run.
+    /// Those with calls or a waiting user come first. Then they are sorted by id, so that the simulator can repeat a run.
     pub(super) fn in_order(&self, is_meant: impl Fn(&SessionId, &Bound) -> bool) -> Vec<SessionId> {
         let mut meant = Vec::from_iter(self.bound.iter().filter(|(session, bound)| is_meant(session, bound)));
-        meant.sort_unstable_by_key(|(session, bound)| (!bound.has_calls, *session));
+        meant.sort_unstable_by_key(|(session, bound)| (!bound.has_calls && !bound.is_awaited, *session));
         meant.into_iter().map(|(session, _)| session.clone()).collect()
     }
 
@@ -110,6 +112,7 @@ impl LinkActor {
         if std::mem::replace(&mut bound.is_notified_up, true) {
             return;
         }
+        bound.is_awaited = false;
         let now = self.clock.now();
         self.phones.notified(session, now);
         if self.deliver(session, FromLink::Up { generation: self.machine.generation() }) == Delivery::Gone {

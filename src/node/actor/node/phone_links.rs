@@ -272,8 +272,9 @@ impl Review {
         for user in place.users() {
             let own = servers[user.link];
             needs_trial |= topology == Topology::Separate || own.declines();
-            // The sessions of a cluster's lost link first look for their standby monitors at the other node.
-            let is_leaving = topology == Topology::Cluster && own.link == LinkHealth::Lost;
+            // A lost link moves its own sessions. Only a call at a separate server cannot wait for that.
+            let has_call = servers.iter().any(|server| server.answers() && server.phone == Presence::InCall);
+            let is_leaving = own.link == LinkHealth::Lost && !has_call;
             if !is_leaving
                 && server_choice::choose(topology, &servers, Requester::Running(user.link), 0) != Some(user.link)
             {

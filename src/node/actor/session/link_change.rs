@@ -115,6 +115,7 @@ impl SessionActor {
     /// client's services, which only the present link can deliver.
     pub(super) fn move_if_due(&mut self, ctx: &mut Context<Self>) -> bool {
         self.review_stay();
+        self.is_move_due |= self.is_user_waiting_at_lost_server();
         if !self.is_move_due || self.stay != Stay::Free || self.awaits_results() {
             return false;
         }
@@ -149,6 +150,11 @@ impl SessionActor {
         };
         self.change_link(&named, ctx);
         true
+    }
+
+    fn is_user_waiting_at_lost_server(&self) -> bool {
+        let is_lost = |link: &Arc<LinkEntry>| link.is_separate_server() && link.is_given_up();
+        !self.session.waiting.is_empty() && self.node.links.by_name(&self.session.link).is_some_and(is_lost)
     }
 
     pub(super) fn waits_for_named_server(&self) -> bool {
