@@ -124,7 +124,7 @@ impl Session {
     }
 
     /// A quiet session needs no write when it resumes. Only its keep-alive time and its CSeq number change, and a later
-    /// owner computes both again. The first request that uses one of the new numbers is recorded in any case.
+    /// owner computes both again. The first request beyond the skipped numbers is recorded in any case.
     pub(super) fn require_record_unless_quiet(&mut self) {
         self.is_written &= self.is_quiet();
     }

@@ -43,10 +43,14 @@ pub struct LyncClient {
     pub unconfirmed: Option<Box<Unconfirmed>>,
     /// When the next keep-alive is due. It is set from the first monitor on, unless keep-alives are switched off.
     pub keepalive_at: Option<Timestamp>,
+    /// The interval of the keep-alives since the record. 0: it is not known.
+    pub(super) keepalive_s: u32,
     /// The number in the next cross-reference id. It only rises, so no id is used twice.
     pub(super) next_xref: u32,
     /// Keep-alives since the record was written, at most [`super::UNRECORDED_MAX`]. Not in the record.
     pub(super) unrecorded: u32,
+    /// After a restart and until the next record: the first skipped CSeq number that no keep-alive has had.
+    pub(super) unused_cseq: Option<u32>,
     /// The CSeq numbers and the responses of the queries. Not in the record.
     pub(super) queries: Queries,
 }
@@ -82,8 +86,10 @@ impl LyncClient {
             outbox: Outbox::new(profile.answers_events()),
             unconfirmed: None,
             keepalive_at: None,
+            keepalive_s: 0,
             next_xref: 1,
             unrecorded: 0,
+            unused_cseq: None,
             queries: Queries::default(),
         }
     }

@@ -1,6 +1,9 @@
 //! Keep-alives and session refreshes, which show both sides that the dialog exists. It is the only request of ours for
 //! which no record is written: for ten thousand idle sessions, each node would write more than two gigabytes a minute.
 //! After a restart, the session skips the CSeq numbers that may have been used since, which RFC 3261 §12.2.2 allows.
+//!
+//! A restart writes no record either. The time since the record shows how many of the skipped numbers earlier owners can have
+//! used, so keep-alives continue with the next of them. Every other request is recorded, and relies on no clock.
 
 use lyncpin_protocol::id::Timestamp;
 use lyncpin_protocol::sip::Message;
@@ -17,6 +20,8 @@ use crate::dialog::transaction::timeout_at;
 /// After this many keep-alives without a record, the next one is recorded. Session refreshes write the record
 /// every few minutes anyway.
 pub const UNRECORDED_MAX: u32 = 100;
+/// The former owner's time may have been ahead by this much.
+const SKEW_MS: u64 = 1_000;
 
 impl Session {
     /// Whether the record must be written before the effects of the last step are carried out.
@@ -60,6 +65,20 @@ impl LyncClient {
 
     pub(super) fn start_keepalive(&mut self, cx: Context<'_>) {
         self.keepalive_at = interval_ms(cx.config).map(|interval| cx.now.after_ms(interval));
+        self.keepalive_s = cx.config.keepalive_s;
+    }
+
+    /// Makes the next keep-alive due at once. It is recorded, because no later owner could infer it from the time.
+    pub fn hasten_keepalive(&mut self, now: Timestamp) {
+        self.keepalive_at = Some(now);
+        self.unrecorded = UNRECORDED_MAX;
+    }
+
+    /// The number of a new request. Only a keep-alive may use one of those that a restart has skipped.
+    pub(super) fn next_cseq(&mut self, outgoing: &Outgoing) -> u32 {
+        let unused = self.unused_cseq.filter(|_| *outgoing == Outgoing::KeepAlive);
+        self.unused_cseq = unused.map(|cseq| cseq + 1);
+        unused.unwrap_or(self.dialog.local_cseq + 1)
     }
 
     pub(super) fn tick_keepalive(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
@@ -97,15 +116,25 @@ impl LyncClient {
         if matches!(&self.outbox.lane, Lane::InFlight(InFlight { outgoing: Outgoing::KeepAlive, .. })) {
             self.outbox.lane = Lane::Idle;
         }
-        if self.outbox.lane == Lane::Idle && !self.outbox.is_numbered {
-            self.dialog.local_cseq = self.dialog.local_cseq.saturating_add(UNRECORDED_MAX);
+        let recorded_cseq = self.dialog.local_cseq;
+        let may_have_sent = self.outbox.lane == Lane::Idle && !self.outbox.is_numbered;
+        if may_have_sent {
+            self.dialog.local_cseq = recorded_cseq.saturating_add(UNRECORDED_MAX);
         }
-        // The next keep-alive must be recorded, so that these numbers are not used twice.
         self.unrecorded = UNRECORDED_MAX;
-        self.keepalive_at = interval_ms(cx.config).map(|interval| {
-            let late_ms = cx.now.ms_from(at);
-            at.after_ms(late_ms.div_ceil(interval) * interval)
-        });
+        self.keepalive_at = None;
+        let Some(interval) = interval_ms(cx.config) else { return };
+
+        let passed = cx.now.after_ms(SKEW_MS).ms_from(at).div_ceil(interval);
+        self.keepalive_at = Some(at.after_ms(passed * interval));
+        let has_same_pace = std::mem::replace(&mut self.keepalive_s, cx.config.keepalive_s) == cx.config.keepalive_s;
+        if may_have_sent
+            && has_same_pace
+            && let Ok(passed @ ..UNRECORDED_MAX) = u32::try_from(passed)
+        {
+            self.unrecorded = passed;
+            self.unused_cseq = recorded_cseq.checked_add(passed + 1);
+        }
     }
 }
 

@@ -116,7 +116,7 @@ impl LyncClient {
             _ if self.outbox.is_in_doubt() => cx.config.event_wait_ms.min(T1_MS),
             _ => cx.config.event_wait_ms,
         };
-        let flight = InFlight { cseq: self.dialog.local_cseq + 1, outgoing, wait_until: cx.now.after_ms(wait_ms) };
+        let flight = InFlight { cseq: self.next_cseq(&outgoing), outgoing, wait_until: cx.now.after_ms(wait_ms) };
         self.write(cx, line, &flight, effects);
         self.start_keepalive(cx);
 

@@ -316,6 +316,7 @@ impl Session {
             self.is_written = true;
             if let Some(client) = &mut self.client {
                 client.unrecorded = 0;
+                client.unused_cseq = None;
             }
         }
         effects

@@ -6,6 +6,7 @@
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
+use std::num::NonZeroU32;
 use std::fmt;
 
 use lyncpin_protocol::csta::Failure;
@@ -53,6 +54,8 @@ struct Stored<'a> {
     outbox: Cow<'a, Outbox>,
     unconfirmed: Option<Cow<'a, Unconfirmed>>,
     keepalive_at: Option<Timestamp>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    keepalive_s: Option<NonZeroU32>,
     is_out_of_service: bool,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     is_do_not_disturb: bool,
@@ -137,6 +140,7 @@ impl Serialize for Session {
             outbox: Cow::Borrowed(&client.outbox),
             unconfirmed: client.unconfirmed.as_deref().map(Cow::Borrowed),
             keepalive_at: client.keepalive_at,
+            keepalive_s: NonZeroU32::new(client.keepalive_s),
             is_out_of_service: self.is_out_of_service,
             is_do_not_disturb: self.is_do_not_disturb,
             is_forwarded: self.is_forwarded,
@@ -165,8 +169,10 @@ impl From<Stored<'_>> for Session {
             outbox: stored.outbox.into_owned(),
             unconfirmed: stored.unconfirmed.map(|one| Box::new(one.into_owned())),
             keepalive_at: stored.keepalive_at,
+            keepalive_s: stored.keepalive_s.map_or(0, NonZeroU32::get),
             next_xref: stored.next_xref,
             unrecorded: 0,
+            unused_cseq: None,
             queries: Queries::default(),
         };
         let (id, appearance) = (stored.id.into_owned(), stored.appearance.into_owned());

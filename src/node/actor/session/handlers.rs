@@ -228,7 +228,7 @@ impl SessionActor {
         let Some(client) = self.session.client.as_mut().filter(|client| client.keepalive_at.is_some()) else { return };
         self.is_tester = is_lync && self.node.hops.front_ends.add_tester(|| client.dialog.next_hop(true, is_secure));
         if self.is_tester || !is_lync {
-            client.keepalive_at = Some(now);
+            client.hasten_keepalive(now);
         }
     }
 

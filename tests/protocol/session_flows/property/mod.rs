@@ -63,8 +63,8 @@ struct World {
     last_info: Option<Message>,
     last_sent: Option<Message>,
     sent: BTreeMap<u32, Bytes>,
-    /// Restarts since our last request. Each may skip some CSeq numbers.
-    starts: u32,
+    /// The CSeq numbers that the restarts since our last event may still skip.
+    skipped_max: u32,
     /// CSeq of our requests that no connection has accepted.
     undelivered: BTreeSet<u32>,
     open: Vec<(RequestId, Service)>,
@@ -112,7 +112,7 @@ impl World {
             last_info: None,
             last_sent: None,
             sent: BTreeMap::new(),
-            starts: 0,
+            skipped_max: 0,
             undelivered: BTreeSet::new(),
             open: Vec::new(),
             generation: 0,
@@ -391,7 +391,7 @@ impl World {
         }
         self.session = serde_json::from_str(&self.record).expect("a session");
         self.open.clear();
-        self.starts += 1;
+        self.skipped_max += UNRECORDED_MAX;
         self.doubt();
         self.session.begin_as_recorded();
         let effects = self.session.resume(Context { config: &self.session_config, now: self.now });
@@ -469,8 +469,10 @@ impl World {
                         }
                         None => {
                             let left_out = cseq.checked_sub(last + 1).expect("our CSeq rises");
-                            assert!(left_out <= self.starts * UNRECORDED_MAX, "{left_out} numbers were left out");
-                            self.starts = 0;
+                            assert!(left_out <= self.skipped_max, "{left_out} numbers were left out");
+                            // A keep-alive may have one of the skipped numbers.
+                            let is_keepalive = message.method() == Some("INFO") && message.body.is_empty();
+                            self.skipped_max = if is_keepalive { self.skipped_max - left_out } else { 0 };
                         }
                     }
                     if message.method() != Some("BYE") {
