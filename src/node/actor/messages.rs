@@ -225,10 +225,8 @@ pub enum SessionNotice {
     LeaveLink {
         link: Arc<str>,
     },
-    /// The record of a phone page's user has changed, by its key; `None`: any of them. Perhaps another phone was chosen.
-    PhoneChosen {
-        key: Option<Arc<str>>,
-    },
+    /// The session's user may have chosen another phone.
+    PhoneChosen,
     /// The flow has closed. `is_broken`: the far side did not close it, so the last messages may be lost.
     FlowClosed {
         flow: FlowId,

@@ -1,21 +1,13 @@
 //! The records of people who use the phone page. Every node changes them, and follows the phone that a user has chosen.
 
-use std::sync::Arc;
-use std::time::Duration;
-
 use lyncpin_core::people::api_token::TokenScope;
 use lyncpin_core::people::user_index::{Appearance, address_of_record};
 use lyncpin_core::people::user_profile::{Choice, UserProfile, own_phones};
-use tokio::time::sleep;
 use tracing::warn;
 
 use crate::actor::node::Node;
-use crate::runtime::spawn_task;
 use crate::store::kinds::RecordType;
 use crate::store::{Notice, RecordBody, Records, Watched};
-
-/// Sessions of a lost node start here within this time. A choice that their node has missed applies to them then.
-const INHERITED_AFTER: Duration = Duration::from_secs(5);
 
 /// Users of a shared phone to whom its calls are credited.
 const SHARERS_MAX: usize = 16;
@@ -99,7 +91,7 @@ pub fn choices(records: &Records) -> impl Iterator<Item = (String, Choice)> {
 
 /// Moves the sessions of this node to the phones that their users choose, at whichever node. Ends with the store.
 /// `on_change` is called with the key of each changed record; `None`: any of them.
-pub async fn follow_choices(node: &Arc<Node>, on_change: impl Fn(Option<&str>)) {
+pub async fn follow_choices(node: &Node, on_change: impl Fn(Option<&str>)) {
     let mut watch = node.records.store().watch();
     while let Some(watched) = watch.next().await {
         match watched {
@@ -108,13 +100,6 @@ pub async fn follow_choices(node: &Arc<Node>, on_change: impl Fn(Option<&str>)) 
                     node.routes.phone_chosen(Some(&key));
                     on_change(Some(&key));
                 }
-            }
-            Watched::Notice(Notice::Fenced { .. }) => {
-                let node = node.clone();
-                spawn_task(async move {
-                    sleep(INHERITED_AFTER).await;
-                    node.routes.phone_chosen(None);
-                });
             }
             Watched::Notice(Notice::Replaced) | Watched::Missed(_) => {
                 node.routes.phone_chosen(None);

@@ -1,6 +1,6 @@
 //! The sessions that run here, and the messages that wait for one. [`routing`] decides.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
@@ -11,12 +11,14 @@ use lyncpin_core::session::Session;
 use lyncpin_core::session::input::FlowId;
 use lyncpin_protocol::id::{SessionId, Timestamp};
 use lyncpin_protocol::sip::Message;
+use lyncpin_protocol::sip::transaction::fingerprint;
 use parking_lot::{RwLock, RwLockReadGuard, RwLockWriteGuard};
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
 use super::session_handle::{LastFlows, SessionHandle, SessionMail};
 use crate::actor::messages::SessionNotice;
+use crate::actor::user_profile;
 
 /// Maps each message to its session, for all connections of this node.
 #[derive(Default)]
@@ -39,6 +41,8 @@ pub(in crate::actor) struct Table {
     endpoints: HashMap<Arc<str>, Endpoint>,
     /// The phone system of each running session, unless it is the default one.
     systems: HashMap<SessionId, Box<str>>,
+    /// The sessions with a client, each after the fingerprint of its user's [key](user_profile::key).
+    by_user: BTreeSet<(u64, SessionId)>,
 }
 
 /// The current session of one client endpoint, and the time of its sign-in.
@@ -81,6 +85,7 @@ impl Routes {
             if let Some(flow) = table.router.started(&session.id, dialog, handle.clone()) {
                 last_flows.set(flow);
             }
+            table.by_user.insert(with_user(session));
         } else {
             table.router.started_without_dialog(&session.id, handle.clone());
         }
@@ -124,6 +129,7 @@ impl Routes {
         let _former = table.former(&session.id);
         table.router.stopped(&session.id, dialog(session).unwrap_or_default());
         table.systems.remove(&session.id);
+        table.by_user.remove(&with_user(session));
         if let Some(endpoint) = endpoint_key(session)
             && table.endpoints.get(endpoint.as_str()).is_some_and(|held| held.session == session.id)
         {
@@ -188,10 +194,13 @@ impl Routes {
 
     /// `key`: of the record of a phone page's user. `None`: any user may have chosen another phone.
     pub(crate) fn phone_chosen(&self, key: Option<&str>) {
-        let key: Option<Arc<str>> = key.map(Arc::from);
-        // A watch stays at its phone.
-        for (_, session) in self.read().router.running().iter().filter(|(id, _)| !id.is_watch()) {
-            session.notify(SessionNotice::PhoneChosen { key: key.clone() });
+        let users = key.map(|key| fingerprint(key.as_bytes())).map_or(0..=u64::MAX, |user| user..=user);
+        let table = self.read();
+        let first = (*users.start(), SessionId::new(""));
+        for (_, id) in table.by_user.range(first..).take_while(|(user, _)| users.contains(user)) {
+            if let Some(session) = table.router.running().get(id) {
+                session.notify(SessionNotice::PhoneChosen);
+            }
         }
     }
 
@@ -320,6 +329,10 @@ impl Table {
         self.endpoints.insert(endpoint.into(), claimant);
         older
     }
+}
+
+fn with_user(session: &Session) -> (u64, SessionId) {
+    (fingerprint(user_profile::key(&session.appearance.sip).as_bytes()), session.id.clone())
 }
 
 fn dialog(session: &Session) -> Option<(&str, &str)> {

@@ -33,7 +33,7 @@ impl SessionActor {
             SessionNotice::BindAgain { link } if *link == *self.session.link => self.bind(ctx),
             SessionNotice::LeaveLink { link } if *link == *self.session.link => self.is_move_due = true,
             SessionNotice::BindAgain { .. } | SessionNotice::LeaveLink { .. } => {}
-            SessionNotice::PhoneChosen { key } => self.phone_chosen(key.as_deref(), ctx),
+            SessionNotice::PhoneChosen => self.phone_chosen(ctx),
             SessionNotice::FlowClosed { flow, is_broken } => self.flow_closed(flow, is_broken, ctx),
             SessionNotice::Command { command, arrived, reply } => self.on_command(command, arrived, reply, ctx),
             SessionNotice::Assign(assignment) => self.step(Input::Assign(assignment), ctx),
@@ -161,12 +161,7 @@ impl Handler<SupervisorCommand> for SessionActor {
 // The user of a session has chosen another phone.
 
 impl SessionActor {
-    /// The record with this key has changed; `None`: any of them.
-    pub(super) fn phone_chosen(&mut self, key: Option<&str>, ctx: &mut Context<Self>) {
-        let phone_key = user_profile::key(&self.session.appearance.sip);
-        if self.is_over || key.is_some_and(|key| key != phone_key) {
-            return;
-        }
+    fn phone_chosen(&mut self, ctx: &mut Context<Self>) {
         if let Some((appearance, link)) = self.chosen_phone() {
             self.step(Input::Chosen { appearance: Box::new(appearance), link }, ctx);
         }

@@ -11,6 +11,7 @@ use lyncpin_core::session::{Context, Session};
 use lyncpin_protocol::id::SessionId;
 use tracing::{error, warn};
 
+use super::mail::Mail;
 use super::{SessionActor, Supervised, link_change};
 use crate::actor::messages::{SessionNotice, Unbind};
 use crate::actor::node::routes::{Entered, endpoint_key};
@@ -91,6 +92,10 @@ pub fn start(node: &Arc<Node>, id: &SessionId, starter: Starter) {
         let mut actor = SessionActor::new(node, session, version, last_flows, first, Supervised { child, parked });
         if is_resumed {
             actor.test_front_end_if_wanted();
+            // The former owner may have missed the user's last choice. A watch stays at its phone.
+            if !actor.session.is_watch() {
+                actor.mail.push_back(Mail::Notice(SessionNotice::PhoneChosen));
+            }
         }
         actor
     });
