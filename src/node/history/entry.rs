@@ -2,8 +2,10 @@
 
 use std::cell::RefCell;
 use std::collections::HashMap;
+use std::hash::BuildHasher;
 
 use lyncpin_core::people::phone_book::Search;
+use memchr::memchr;
 use memchr::memmem::Finder;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -145,11 +147,11 @@ pub(super) struct Filter {
     /// `None`: the text is an address.
     names: Option<Search>,
     people: RefCell<Lookup>,
-    /// Whether a person fits who has had this address. Bounded by the users in the history.
-    users: RefCell<HashMap<String, bool>>,
-    like: Finder<'static>,
-    user_member: Finder<'static>,
-    user_name_member: Finder<'static>,
+    /// Whether a line may fit, by the hash of its [`Self::searched`] members. Bounded by the users in the history.
+    verdicts: RefCell<HashMap<u64, bool>>,
+    /// Find `user`, `user_name`, `by` and `device`.
+    searched: [Finder<'static>; 4],
+    kind_member: Finder<'static>,
     name_member: Finder<'static>,
 }
 
@@ -159,10 +161,9 @@ impl Filter {
         Self {
             names: may_be_name.then(|| Search::new(&query.like)),
             people: RefCell::new(people),
-            users: RefCell::default(),
-            like: Finder::new(&query.like).into_owned(),
-            user_member: Finder::new(r#""user":""#),
-            user_name_member: Finder::new(r#""user_name":""#),
+            verdicts: RefCell::default(),
+            searched: [r#""user":""#, r#""user_name":""#, r#""by":""#, r#""device":""#].map(Finder::new),
+            kind_member: Finder::new(r#""kind":""#),
             name_member: Finder::new(r#""name":""#),
             query,
         }
@@ -173,9 +174,8 @@ impl Filter {
         if !(*since_ms..=*until_ms).contains(&entry.at_ms) || !(kinds.is_empty() || kinds.contains(&entry.kind)) {
             return false;
         }
-        let searched = [&entry.user, &entry.by, &entry.device];
         like.is_empty()
-            || searched.iter().any(|text| text.to_lowercase().contains(like))
+            || self.finds_text([&entry.user, &entry.by, &entry.device])
             || self.finds_name(&entry.user_name)
             || self.finds_name(&entry.name)
             || (self.finds_person_at(&entry.user)
@@ -184,14 +184,29 @@ impl Filter {
 
     /// False only if the entry in this line of a file cannot fit. This is much faster than decoding the line.
     pub fn may_fit(&self, line: &[u8]) -> bool {
-        // Escapes, and letters beyond ASCII, may be written differently in the file.
-        if self.query.like.is_empty() || !line.is_ascii() || line.contains(&b'\\') {
+        let Query { like, kinds, .. } = &self.query;
+        if !line.starts_with(b"{") {
+            return false;
+        }
+        if !kinds.is_empty() {
+            let kind = member(line, &self.kind_member);
+            if kinds.iter().all(|wanted| *wanted != Kind::Other && wanted.name() != kind) {
+                return false;
+            }
+        }
+        // An escape may end a member early.
+        if like.is_empty() || memchr(b'\\', line).is_some() {
             return true;
         }
-        self.like.find(&line.to_ascii_lowercase()).is_some()
-            || self.finds_name(member(line, &self.user_name_member))
-            || self.finds_name(member(line, &self.name_member))
-            || self.finds_person_at(member(line, &self.user_member))
+        let members @ [user, user_name, by, device] = self.searched.each_ref().map(|key| member(line, key));
+        let mut verdicts = self.verdicts.borrow_mut();
+        let key = verdicts.hasher().hash_one(members);
+        let decide = || self.finds_text([user, by, device]) || self.finds_name(user_name) || self.finds_person_at(user);
+        *verdicts.entry(key).or_insert_with(decide) || self.finds_name(member(line, &self.name_member))
+    }
+
+    fn finds_text(&self, texts: [&str; 3]) -> bool {
+        texts.iter().any(|text| text.to_lowercase().contains(&self.query.like))
     }
 
     fn finds_name(&self, name: &str) -> bool {
@@ -204,18 +219,13 @@ impl Filter {
 
     /// Whether a person fits who has had this address at any time.
     fn finds_person_at(&self, user: &str) -> bool {
-        let mut users = self.users.borrow_mut();
-        users.get(user).copied().unwrap_or_else(|| {
-            let is_found = self.people.borrow_mut().tenures(user).iter().any(|person| self.finds_person(person));
-            users.insert(user.to_owned(), is_found);
-            is_found
-        })
+        self.people.borrow_mut().tenures(user).iter().any(|person| self.finds_person(person))
     }
 }
 
 /// The text of a member in a line without escapes. Empty: the line has no such member.
 fn member<'l>(line: &'l [u8], key: &Finder<'_>) -> &'l str {
     let Some(at) = key.find(line) else { return "" };
-    let text = line[at + key.needle().len()..].split(|byte| *byte == b'"').next().unwrap_or_default();
-    str::from_utf8(text).unwrap_or_default()
+    let rest = &line[at + key.needle().len()..];
+    str::from_utf8(&rest[..memchr(b'"', rest).unwrap_or(0)]).unwrap_or_default()
 }

@@ -76,13 +76,20 @@ pub(super) fn read(segment: &Segment) -> io::Result<Vec<u8>> {
 
 /// The entries of a file, newest first. A damaged line is left out.
 pub(super) fn entries(text: &[u8]) -> impl Iterator<Item = Entry> {
-    text.rsplit(|byte| *byte == b'\n').filter_map(|line| serde_json::from_slice(line).ok())
+    lines_backwards(text).filter_map(|line| serde_json::from_slice(line).ok())
+}
+
+/// `memchr` finds the ends several times as fast as `rsplit`.
+fn lines_backwards(text: &[u8]) -> impl Iterator<Item = &[u8]> {
+    let mut end = text.len();
+    let starts = memchr::memrchr_iter(b'\n', text).map(|at| at + 1).chain([0]);
+    starts.map(move |start| &text[start..std::mem::replace(&mut end, start)])
 }
 
 /// The selected entries of a file, newest first. Only lines that may fit are decoded, which is many times faster for
 /// one user of thousands.
 fn fitting(text: &[u8], filter: &Filter, max: usize) -> Vec<Entry> {
-    let lines = text.rsplit(|byte| *byte == b'\n').filter(|line| filter.may_fit(line));
+    let lines = lines_backwards(text).filter(|line| filter.may_fit(line));
     let found = lines.filter_map(|line| serde_json::from_slice(line).ok());
     found.filter(|entry| filter.fits(entry)).take(max).collect()
 }
