@@ -15,6 +15,7 @@ use lyncpin_http::Done;
 use lyncpin_node::actor::link::phone_probe::{PhoneProbe, Registered};
 use lyncpin_node::actor::link::query::{query_about, request_over_link};
 use lyncpin_node::actor::record;
+use lyncpin_node::actor::watches::control::holder_of;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_people::accounts::phone_problem::{PhoneError, PhoneErrorCode};
 use lyncpin_protocol::csta::{CallInSnapshot, LocalState, Outcome, Service};
@@ -97,7 +98,7 @@ struct Controlled {
 }
 
 impl PhonePage {
-    /// The keys and users of other people's sessions at this phone. Reads every session.
+    /// The keys and users of other people's sessions at this phone.
     pub(super) async fn rival_sessions(&self, user: &str, phone: &Appearance) -> Vec<(Arc<str>, String)> {
         let listing = self.listing(&phone.without_phone()).await.unwrap_or_default();
         self.sessions_of_others(user, phone, listing).await
@@ -109,6 +110,12 @@ impl PhonePage {
         appearance: &Appearance,
         listing: Listing,
     ) -> Vec<(Arc<str>, String)> {
+        // Without a listing a phone has one name, so its claim shows whether the sessions must be read.
+        let is_other = |holder: Arc<str>| Address::of(&holder) != Address::of(user);
+        if listing.0.is_empty() && !holder_of(&self.node, appearance).is_some_and(is_other) {
+            return Vec::new();
+        }
+
         let records = self.node.records.clone();
         let user = user.to_owned();
         let wanted = appearance.clone();
