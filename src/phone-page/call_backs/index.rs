@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use lyncpin_core::call_records::call_back::{CallBack, Owner, Shortlist};
 use lyncpin_core::people::person_id::{Address, PersonId};
-use lyncpin_core::people::user_profile::MISSED_MAX;
+use lyncpin_core::people::user_profile::{MISSED_MAX, OPEN_CALL_BACKS_MAX};
 use lyncpin_node::calls::CALL_BACKS;
 use lyncpin_node::store::Records;
 use lyncpin_people::accounts::domain_sign_ins::Review;
@@ -13,14 +13,21 @@ use lyncpin_people::accounts::phone_problem::PhoneError;
 
 use crate::PhonePage;
 
-/// Whether a call-back is pending, its [last time](CallBack::last_ms), and the key of its record.
-type Place = (bool, u64, Arc<str>);
+/// The lists of one owner. Each has its own limit, so missed calls displace no message.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum List {
+    Closed,
+    Pending { is_owed: bool, is_message: bool },
+}
+
+/// The [last time](CallBack::last_ms) of a call-back, and the key of its record.
+type Place = (u64, Arc<str>);
 
 /// Finds call-backs by their owners, their senders and their callers.
 #[derive(Default)]
 pub(crate) struct CallBackIndex {
     by_key: BTreeMap<Arc<str>, Arc<CallBack>>,
-    by_owner: BTreeMap<Owner, BTreeSet<Place>>,
+    by_owner: BTreeMap<Owner, BTreeMap<List, BTreeSet<Place>>>,
     /// The caller's number and the key of each.
     by_caller: BTreeSet<(String, Arc<str>)>,
     /// The keys of the [unattended](super::unattended) ones.
@@ -44,25 +51,34 @@ impl CallBackIndex {
 
     /// `None`: the record is deleted. Returns the owners whose lists change.
     pub fn replace(&mut self, key: &Arc<str>, next: Option<CallBack>) -> BTreeSet<Owner> {
-        let place = |one: &CallBack| (one.is_pending(), one.last_ms(), key.clone());
+        let place = |one: &CallBack| (one.last_ms(), key.clone());
         let is_unattended = self.unattended.contains(key);
         let mut concerned = BTreeSet::new();
         if let Some(before) = self.by_key.remove(key) {
             self.by_caller.remove(&(before.call.number.clone(), key.clone()));
             for owner in viewers(&before, is_unattended) {
-                self.by_owner.entry(owner.clone()).or_default().remove(&place(&before));
+                self.list(&owner, &before).remove(&place(&before));
                 concerned.insert(owner);
             }
         }
         if let Some(next) = next {
             self.by_caller.insert((next.call.number.clone(), key.clone()));
             for owner in viewers(&next, is_unattended) {
-                self.by_owner.entry(owner.clone()).or_default().insert(place(&next));
+                self.list(&owner, &next).insert(place(&next));
                 concerned.insert(owner);
             }
             self.by_key.insert(key.clone(), Arc::new(next));
         }
         concerned
+    }
+
+    fn list(&mut self, owner: &Owner, call_back: &CallBack) -> &mut BTreeSet<Place> {
+        let list = if call_back.is_pending() {
+            List::Pending { is_owed: call_back.owed_by.contains(owner), is_message: call_back.message.is_some() }
+        } else {
+            List::Closed
+        };
+        self.by_owner.entry(owner.clone()).or_default().entry(list).or_default()
     }
 
     pub fn unattended(&self) -> Arc<BTreeSet<Arc<str>>> {
@@ -87,23 +103,15 @@ impl CallBackIndex {
 
     /// The newest pending and closed call-backs of each owner, without duplicates.
     pub fn newest_of(&self, owners: &[Owner]) -> Vec<Arc<CallBack>> {
-        // All closed call-backs sort before this place.
-        let first_pending: Place = (true, 0, "".into());
         let mut keys = BTreeSet::new();
-        for owner in owners {
-            let Some(places) = self.by_owner.get(owner) else { continue };
-            // Missed calls displace no message.
-            let mut lists: BTreeMap<(bool, bool), Shortlist> = BTreeMap::new();
-            for (.., key) in places.range(&first_pending..).rev() {
-                let call_back = &self.by_key[key];
-                let list = lists.entry((call_back.owed_by.contains(owner), call_back.message.is_some())).or_default();
-                if list.admit(call_back.caller()) {
-                    keys.insert(key);
-                }
+        for (list, places) in owners.iter().filter_map(|owner| self.by_owner.get(owner)).flatten() {
+            let newest = places.iter().rev().map(|(_, key)| key);
+            if *list == List::Closed {
+                keys.extend(newest.take(MISSED_MAX));
+                continue;
             }
-            for (.., key) in places.range(..&first_pending).rev().take(MISSED_MAX) {
-                keys.insert(key);
-            }
+            let mut shortlist = Shortlist::default();
+            keys.extend(newest.filter(|key| shortlist.admit(self.by_key[*key].caller())).take(OPEN_CALL_BACKS_MAX));
         }
         keys.into_iter().map(|key| self.by_key[key].clone()).collect()
     }

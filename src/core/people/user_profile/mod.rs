@@ -16,7 +16,7 @@ use super::user_index::UserIndex;
 /// The last missed calls that a page lists. An earlier call is listed only while its call-back is open.
 pub const MISSED_MAX: usize = 50;
 /// Open call-backs of one person. Of more, the oldest are removed.
-pub(crate) const OPEN_CALL_BACKS_MAX: usize = 300;
+pub const OPEN_CALL_BACKS_MAX: usize = 300;
 const CONTACTS_MAX: usize = 200;
 /// Places where a person is signed in. If there are more, the one that was unused for the longest time ends.
 const SIGN_INS_MAX: usize = 8;
