@@ -95,18 +95,16 @@ impl fmt::Display for Diagnostic {
             Severity::Fault => "fault: ",
             Severity::Warning => "warning: ",
         })?;
-        if let Some(file) = &self.file {
-            write!(f, "{file}: ")?;
-        }
-        match (self.line, self.column) {
-            (Some(line), Some(column)) => write!(f, "line {line}, column {column}: ")?,
-            (Some(line), None) => write!(f, "line {line}: ")?,
-            _ => {}
-        }
-        f.write_str(if self.key.is_empty() { "the text" } else { &self.key })?;
-        if let Some(value) = &self.value {
-            write!(f, " = {value}")?;
-        }
+        let line = self.line.map(|line| match self.column {
+            Some(column) => format!("line {line}, column {column}"),
+            None => format!("line {line}"),
+        });
+        let subject = match (self.key.as_str(), &self.value) {
+            ("", value) => value.clone(),
+            (key, Some(value)) => Some(format!("{key} = {value}")),
+            (key, None) => Some(key.to_owned()),
+        };
+        f.write_str(&Vec::from_iter([self.file.clone(), line, subject].into_iter().flatten()).join(": "))?;
         write!(f, "\n  {}", self.allowed)?;
         write!(f, "\n  -> {}", self.remedy)
     }

@@ -67,7 +67,12 @@ impl<S: Send + Sync, T: RequestBody> FromRequest<S> for JsonBody<T> {
     type Rejection = Response;
 
     async fn from_request(request: Request, state: &S) -> Result<Self, Response> {
-        let body = Bytes::from_request(request, state).await.map_err(IntoResponse::into_response)?;
+        let body = Bytes::from_request(request, state).await.map_err(|rejection| match rejection.status() {
+            status @ StatusCode::PAYLOAD_TOO_LARGE => {
+                error_response(status, format!("the body is too long; expected {}", T::EXAMPLE))
+            }
+            _ => rejection.into_response(),
+        })?;
         serde_json::from_slice(&body)
             .map(Self)
             .map_err(|error| error_response(StatusCode::BAD_REQUEST, format!("expected {}: {error}", T::EXAMPLE)))

@@ -185,7 +185,7 @@ pub(super) fn extractor_rejections(has_query: bool, has_json: bool) -> Responses
         invalid.content.extend(text_response("").content);
     }
     if has_json {
-        responses.insert("413".into(), text_response("The body is too long.").into());
+        responses.insert("413".into(), documented_error("The body is too long.").into());
     }
     if has_query || has_json {
         invalid.content.extend(documented_error("").content);

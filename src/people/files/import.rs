@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use super::columns::SIP;
 use super::completion::{complete_line, is_generated, unused_address};
 use super::import_columns::{ColumnChoice, ImportTable};
-use super::load::{DIAGNOSTICS_MAX, FAULTS_MAX, from_bytes, too_many_faults, whole};
+use super::load::{DIAGNOSTICS_MAX, FAULTS_MAX, from_bytes, remedy_for_too_many, too_many_faults, whole};
 use super::row::{Absent, Place, Row};
 use super::skipped::{Skipped, mark_nameless};
 use super::spreadsheet::is_error_value;
@@ -176,8 +176,7 @@ fn valid_rows(
     disabled.iter_mut().for_each(Row::clear_unusable_keys);
     if rows.len() > users_max {
         let allowed = format!("the file has more than users_max = {users_max} users");
-        let hint = "raise [users] users_max (up to 200000), or import fewer users";
-        return (Vec::new(), whole(path, "too_many_users", allowed, hint).1);
+        return (Vec::new(), whole(path, "too_many_users", allowed, &remedy_for_too_many(users_max)).1);
     }
 
     let mut skipped = Skipped::take(&mut rows);

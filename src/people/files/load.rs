@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use lyncpin_config::{Config, Diagnostic, Lines, NotText, SAVE_AS_UTF8, Severity, decode, files, sort};
-use lyncpin_core::people::user_index::{EntryFault, Fault, UserIndex};
+use lyncpin_core::people::user_index::{EntryFault, Fault, USERS_MAX, UserIndex};
 use lyncpin_core::people::user_list::People;
 use lyncpin_node::memory_limit::{FILE_USER, ListSize, NoRoom, Room};
 
@@ -98,7 +98,7 @@ pub(super) fn load_within(
     if rows.len() > users_max {
         let diagnostic = Diagnostic::fault("too_many_users", "").value(format!("{} users or more", rows.len()));
         let diagnostic = diagnostic.allowed(format!("at most users_max = {users_max} users are held"));
-        let diagnostic = diagnostic.remedy("raise [users] users_max (up to 200000), or remove users");
+        let diagnostic = diagnostic.remedy(remedy_for_too_many(users_max));
         faults.push(rows[users_max].locate(diagnostic, None));
         rows.truncate(users_max);
     }
@@ -253,6 +253,14 @@ pub(super) fn content(
     }
     room.check_rows(&bytes, rows_max).map_err(|reason| no_room(path, key, reason))?;
     Ok(bytes)
+}
+
+pub(super) fn remedy_for_too_many(users_max: usize) -> String {
+    if users_max < USERS_MAX {
+        format!("raise [users] users_max (up to {USERS_MAX}), or remove users")
+    } else {
+        "remove users, or divide them between several pairs".to_owned()
+    }
 }
 
 pub(super) fn no_room(path: &Path, key: &str, reason: NoRoom) -> Vec<Diagnostic> {

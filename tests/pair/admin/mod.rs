@@ -232,7 +232,8 @@ async fn invalid_requests_are_explained_and_oversized_ones_are_not_read() {
     let (status, body) = voters("{\"id\": 4}");
     assert!(status == 400 && body.contains("host:port") && body.contains("address"), "{status} {body}");
     assert_eq!(voters("{\"id\": 4, \"address\": \"10.0.0.4:7400\"}").0, 409, "it is valid, but this is no pair");
-    assert_eq!(voters(&"x".repeat(70_000)).0, 413);
+    let (status, body) = voters(&"x".repeat(70_000));
+    assert!(status == 413 && body.contains(r#"{"error":"the body is too long"#), "{status} {body}");
     let (status, body) = rig.request_with_token("GET /api/v2/node HTTP/1.1\r\nHost: localhost");
     assert!(status == 404 && body.contains("/api/v1"), "{status} {body}");
     assert_eq!(rig.request_with_token("GET /api/v1/cluster HTTP/1.1\r\nHost: localhost").0, 404, "this node is alone");
