@@ -6,8 +6,8 @@
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
-use std::num::NonZeroU32;
 use std::fmt;
+use std::num::NonZeroU32;
 
 use lyncpin_protocol::csta::Failure;
 use lyncpin_protocol::id::{SessionId, Timestamp};

@@ -26,7 +26,7 @@ use lyncpin_node::store::{Record, part_of};
 
 pub use self::routes::{ContactFields, ContactView, ContactsView};
 use crate::files::NUMBERS_MAX;
-use crate::phone_book::{ContactBucket, ListedContact};
+use crate::phone_book::{ContactBucket, ListedContact, contacts_in};
 use crate::user_list::UserList;
 use crate::user_list::feature::Users;
 use crate::user_list::records::{bucket_of, stable_hash};
@@ -72,20 +72,64 @@ fn right_of(id: &str) -> String {
     format!("contact {id}")
 }
 
+/// The stored contacts on which a change depends.
+enum Scope {
+    All,
+    /// The one with this id.
+    One(String),
+    /// Those that this new one could repeat.
+    New(Contact),
+}
+
+impl Scope {
+    /// Returns at least these contacts.
+    fn read(&self, list: &UserList, plan: &DialPlan) -> Vec<ListedContact> {
+        let beside = |id: &str| {
+            let record = list.records().store().read(&bucket_of(MANUAL_CONTACTS, id));
+            record.as_ref().map(contacts_in).unwrap_or_default()
+        };
+        match self {
+            Self::One(id) => beside(id),
+            Self::New(contact)
+                if let Some((book, count)) = list.phone_book_with_all_entered()
+                    && count < CONTACTS_MAX
+                    && !book.has_key_of(&translated(contact.clone(), plan))
+                    && !book.has_key_of(&Contact { numbers: uris(contact, plan), ..Contact::default() })
+                    && let id = first_id(contact)
+                    && beside(&id).iter().all(|other| other.id != id) =>
+            {
+                Vec::new()
+            }
+            Self::New(_) | Self::All => list.listed_contacts(MANUAL_CONTACTS).collect(),
+        }
+    }
+}
+
+/// The id of a new contact, unless another one has it.
+fn first_id(contact: &Contact) -> String {
+    id_from(&format!("{} {:?}", contact.person.name, contact.numbers))
+}
+
+fn id_from(text: &str) -> String {
+    format!("{:016x}", stable_hash(text))
+}
+
 impl Users {
     /// Lets `decide` change the present contacts on a thread that may block, and stores the result. After a failure, a
     /// part of it may be stored; the same call completes it.
     async fn change_contacts<T: Send + 'static>(
         &self,
+        scope: Scope,
         decide: impl FnOnce(&mut ContactChanges) -> Result<T, ContactRefused> + Send + 'static,
     ) -> Result<T, ApiError> {
-        self.change_contacts_in(&self.list, decide).await
+        self.change_contacts_in(&self.list, scope, decide).await
     }
 
     /// The same for the records of this list, which may be [a copy](UserList::on_copy).
     async fn change_contacts_in<T: Send + 'static>(
         &self,
         target: &Arc<UserList>,
+        scope: Scope,
         decide: impl FnOnce(&mut ContactChanges) -> Result<T, ContactRefused> + Send + 'static,
     ) -> Result<T, ApiError> {
         if self.node.serves_alone {
@@ -97,7 +141,7 @@ impl Users {
         let list = target.clone();
         let plan = self.dial_plan();
         let deciding = run_blocking(move || {
-            let mut changes = ContactChanges::new(list.listed_contacts(MANUAL_CONTACTS), plan);
+            let mut changes = ContactChanges::new(scope.read(&list, &plan).into_iter(), plan);
             decide(&mut changes).map(|result| (result, changes.changed, changes.shown))
         });
         let (result, changed, shown) = deciding.await.map_err(ApiError::refused)?;
@@ -134,7 +178,7 @@ impl Users {
         saved: Vec<Record>,
         is_removed: impl Fn(&str) -> bool + Send + 'static,
     ) -> Result<Tally, ApiError> {
-        self.change_contacts_in(target, move |changes| {
+        self.change_contacts_in(target, Scope::All, move |changes| {
             let mut tally = Tally::default();
             for record in saved {
                 let Ok(bucket) = part_of::<ContactBucket, ContactBucket>(&record) else {
@@ -164,7 +208,7 @@ impl Users {
 
 // Changes of the entered contacts. [`Namesakes`] decides whether an entry is one of them.
 
-/// The stored contacts, and the changes of one request.
+/// The stored contacts of a [`Scope`], and the changes of one request.
 struct ContactChanges {
     pub plan: Arc<DialPlan>,
     /// By id, before any change.
@@ -223,15 +267,11 @@ impl ContactChanges {
 
     /// The id follows from the contact, so two nodes that add it at the same time store it once.
     pub fn insert(&mut self, contact: Contact, uid: String) {
-        let mut id = format!("{} {:?}", contact.person.name, contact.numbers);
-        loop {
-            id = format!("{:016x}", stable_hash(&id));
-            if !self.stored.contains_key(&id) && !self.changed.contains_key(&id) {
-                self.changed.insert(id.clone(), Some(ListedContact { id, contact, uid }));
-                return;
-            }
-            id += &contact.person.mail;
+        let mut id = first_id(&contact);
+        while self.stored.contains_key(&id) || self.changed.contains_key(&id) {
+            id = id_from(&(id + &contact.person.mail));
         }
+        self.changed.insert(id.clone(), Some(ListedContact { id, contact, uid }));
     }
 
     pub fn add(&mut self, contact: Contact) -> Result<(), ContactRefused> {

@@ -22,7 +22,7 @@ use utoipa_axum::router::UtoipaMethodRouterExt;
 use utoipa_axum::routes;
 
 use super::import::ImportTerms;
-use super::{ContactChanges, ContactRefused};
+use super::{ContactChanges, ContactRefused, Scope};
 use crate::files::{NUMBERS_MAX, before_pin, visible};
 use crate::phone_book::ListedContact;
 use crate::user_list::feature::Users;
@@ -53,9 +53,10 @@ async fn read(state: &AdminState, respond: impl FnOnce(&Users) -> Response + Sen
 
 async fn change<T: Send + 'static>(
     state: &AdminState,
+    scope: Scope,
     decide: impl FnOnce(&mut ContactChanges) -> Result<T, ContactRefused> + Send + 'static,
 ) -> Result<T, ApiError> {
-    state.backend().feature::<Users>()?.change_contacts(decide).await
+    state.backend().feature::<Users>()?.change_contacts(scope, decide).await
 }
 
 /// The query of a search among the entered contacts.
@@ -131,7 +132,8 @@ fn all(users: &Users) -> ContactsView {
     responses(Executed, Refused, Failed),
 )]
 async fn add(State(state): Shared, JsonBody(fields): JsonBody<ContactFields>) -> Result<Done, ApiError> {
-    change(&state, |contacts| contacts.add(fields.checked(&contacts.plan)?)).await?;
+    let contact = fields.checked(&state.backend().feature::<Users>()?.dial_plan()).map_err(ApiError::refused)?;
+    change(&state, Scope::New(contact.clone()), |contacts| contacts.add(contact)).await?;
     Ok(Done::new("the contact was added"))
 }
 
@@ -156,7 +158,8 @@ async fn edit(
     Query(Shown { version }): Query<Shown>,
     JsonBody(fields): JsonBody<ContactFields>,
 ) -> Result<Done, ApiError> {
-    change(&state, |contacts| contacts.replace(id, version, Some(fields.checked(&contacts.plan)?))).await?;
+    let scope = Scope::One(id.clone());
+    change(&state, scope, |contacts| contacts.replace(id, version, Some(fields.checked(&contacts.plan)?))).await?;
     Ok(Done::new("the contact was changed"))
 }
 
@@ -171,7 +174,7 @@ async fn remove(
     Path(id): Path<String>,
     Query(Shown { version }): Query<Shown>,
 ) -> Result<Done, ApiError> {
-    change(&state, |contacts| contacts.replace(id, version, None)).await?;
+    change(&state, Scope::One(id.clone()), |contacts| contacts.replace(id, version, None)).await?;
     Ok(Done::new("the contact was removed"))
 }
 
@@ -211,7 +214,8 @@ async fn import(
         return Err(error_response(StatusCode::CONFLICT, reason).into());
     }
     // The turn goes with the file: if the client leaves, the next import still waits until this memory is free.
-    let (view, _) = change(&state, move |contacts| Ok((contacts.import(bytes, &terms, &config)?, permit))).await?;
+    let (view, _) =
+        change(&state, Scope::All, move |contacts| Ok((contacts.import(bytes, &terms, &config)?, permit))).await?;
     Ok(Json(ImportView { sheets, workbook: notes, ..view }))
 }
 

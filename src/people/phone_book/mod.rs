@@ -9,19 +9,20 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use arc_swap::ArcSwap;
+use lyncpin_core::numbers::dial_plan::DialPlan;
 use lyncpin_core::people::phone_book::{Contact, NamedPhone, NamesOfUsers, PhoneBook, contact_uri, find_users};
 use lyncpin_core::people::user_index::{USERS_MAX, UserIndex};
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::spawn_blocking;
-use lyncpin_node::store::RecordBody;
 use lyncpin_node::store::changes::Contents;
 use lyncpin_node::store::kinds::{MANUAL_CONTACTS, RecordType};
+use lyncpin_node::store::{Record, RecordBody, part_of};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tokio::sync::Notify;
 
 use crate::contacts::translated;
-use crate::user_list::builder::Basis;
+use crate::user_list::builder::{Basis, log_unreadable};
 use crate::user_list::list::FormerNames;
 use crate::user_list::records::{CONTACTS, CONTACTS_FILE, bucket_of};
 use crate::user_list::{ListedEntry, UserList, UserRefused};
@@ -30,6 +31,8 @@ use crate::user_list::{ListedEntry, UserList, UserRefused};
 const DELAY_FACTOR: u32 = 10;
 /// A phone book with more people takes seconds to make. Only the first request waits for that.
 const LARGE: usize = 20_000;
+/// If more records of entered contacts have changed, the book is made again.
+const PATCHED_RECORDS_MAX: usize = 32;
 
 #[derive(Default)]
 pub(super) struct BookSlot {
@@ -39,14 +42,53 @@ pub(super) struct BookSlot {
     changed: Notify,
 }
 
-/// The basis of a phone book: the state of the users, of the contacts, and of the phones' names.
+/// The basis of a phone book: the state of the users, of the contacts that are read from a source, and of the phones' names.
 type BookBasis = (Basis, Contents, u64);
 
 #[derive(Default)]
 struct Made {
     basis: BookBasis,
+    /// The records of the entered contacts, in order of keys.
+    entered: Vec<Record>,
+    entered_count: usize,
     book: Arc<PhoneBook>,
     former_names: FormerNames,
+}
+
+/// The records of `one` that `other` lacks, or has with another body. Both are in order of keys.
+fn differing<'r>(one: &'r [Record], other: &'r [Record]) -> impl Iterator<Item = &'r Record> {
+    one.iter().filter(|record| {
+        !other.binary_search_by_key(&&record.key, |same| &same.key).is_ok_and(|at| other[at].body == record.body)
+    })
+}
+
+/// An unreadable record costs its own contacts only.
+pub(super) fn contacts_in(record: &Record) -> Vec<ListedContact> {
+    part_of::<ContactBucket, ContactBucket>(record).inspect_err(log_unreadable).unwrap_or_default().contacts
+}
+
+impl Made {
+    /// The same with these entered contacts. `None`: the book must be made again.
+    fn patched(&self, entered: &[Record], plan: &DialPlan) -> Option<Self> {
+        let before = Vec::from_iter(differing(&self.entered, entered));
+        let now = Vec::from_iter(differing(entered, &self.entered));
+        if before.len() + now.len() > PATCHED_RECORDS_MAX {
+            return None;
+        }
+        let [before, now] = [before, now].map(|records| Vec::from_iter(records.into_iter().flat_map(contacts_in)));
+        let [removed, added] = [(&before, &now), (&now, &before)].map(|(one, other)| {
+            let only = one.iter().filter(|listed| !other.contains(listed));
+            Vec::from_iter(only.map(|listed| translated(listed.contact.clone(), plan)))
+        });
+        let is_same = removed.is_empty() && added.is_empty();
+        Some(Self {
+            basis: self.basis.clone(),
+            entered: entered.to_vec(),
+            entered_count: self.entered_count + added.len() - removed.len(),
+            book: if is_same { self.book.clone() } else { Arc::new(self.book.patched(&removed, &added)?) },
+            former_names: self.former_names.clone(),
+        })
+    }
 }
 
 impl UserList {
@@ -57,17 +99,27 @@ impl UserList {
         if book.len() > LARGE { book } else { self.make_phone_book() }
     }
 
-    /// Reads every record, if the list has changed.
+    /// Reads every record, unless only a few entered contacts have changed.
     fn make_phone_book(&self) -> Arc<PhoneBook> {
         let _one = self.book.making.lock();
-        let in_use = self.in_use();
-        let basis = (in_use.basis.clone(), self.stored_contacts(), self.phone_names.changes());
+        let (in_use, store) = (self.in_use(), self.records().store());
+        let from_sources = Contents::of(&[store.scan(CONTACTS), store.scan(CONTACTS_FILE)].concat());
+        let basis = (in_use.basis.clone(), from_sources, self.phone_names.changes());
+        let entered = store.scan(MANUAL_CONTACTS);
+        let plan = self.dial_plan.get().cloned().unwrap_or_default();
         let made = self.book.made.load();
         if made.basis == basis {
-            return made.book.clone();
+            if made.entered == entered {
+                return made.book.clone();
+            }
+            if let Some(next) = made.patched(&entered, &plan) {
+                let book = next.book.clone();
+                self.book.made.store(Arc::new(next));
+                return book;
+            }
         }
+
         let (names, phones) = self.phone_names.users_and_others(&in_use.user_index);
-        let plan = self.dial_plan.get().cloned().unwrap_or_default();
         let users = self.entries().map(|ListedEntry { mut user, .. }| {
             names.give(&mut user);
             let mobile = contact_uri(&plan, &user.person.mobile);
@@ -77,12 +129,20 @@ impl UserList {
             contact
         });
         // Of two names for a person, the first one counts.
-        let manual = self.contacts(MANUAL_CONTACTS).map(|contact| translated(contact, &plan));
+        let mut entered_count = 0;
+        let manual = entered.iter().flat_map(contacts_in).inspect(|_| entered_count += 1);
+        let manual = manual.map(|listed| translated(listed.contact, &plan));
         let others = manual.chain(self.contacts(CONTACTS_FILE)).chain(phones).chain(self.contacts(CONTACTS));
         let book = Arc::new(PhoneBook::new(users.chain(others)));
         let former_names = made.former_names.after(&made.book, &book, now_ms());
-        self.book.made.store(Arc::new(Made { basis, book: book.clone(), former_names }));
+        self.book.made.store(Arc::new(Made { basis, entered, entered_count, book: book.clone(), former_names }));
         book
+    }
+
+    /// The phone book and the number of its entered contacts, if it has all that are stored now. Never waits.
+    pub(super) fn phone_book_with_all_entered(&self) -> Option<(Arc<PhoneBook>, usize)> {
+        let (made, entered) = (self.book.made.load(), self.records().store().scan(MANUAL_CONTACTS));
+        differing(&entered, &made.entered).next().is_none().then(|| (made.book.clone(), made.entered_count))
     }
 
     /// Makes it after each change, so that callers have names. That takes a tenth of the time at most.
@@ -166,13 +226,6 @@ impl UserList {
         self.write_buckets(prefix.to_owned(), divide).await
     }
 
-    /// The records of the contacts from all sources.
-    pub(super) fn stored_contacts(&self) -> Contents {
-        let records =
-            [CONTACTS, CONTACTS_FILE, MANUAL_CONTACTS].map(|prefix| self.records().store().scan(prefix)).concat();
-        Contents::of(&records)
-    }
-
     /// Whether there are contacts of Active Directory.
     pub(crate) fn has_contacts(&self) -> bool {
         !self.records().store().scan(CONTACTS).is_empty()
@@ -183,9 +236,7 @@ impl UserList {
     }
 
     pub(super) fn listed_contacts(&self, prefix: &'static str) -> impl Iterator<Item = ListedContact> {
-        let buckets = self.records().load_all::<ContactBucket>(prefix);
-        let buckets = buckets.filter_map(|bucket| bucket.inspect_err(crate::user_list::builder::log_unreadable).ok());
-        buckets.flat_map(|bucket| bucket.value.contacts)
+        self.records().store().scan(prefix).into_iter().flat_map(|record| contacts_in(&record))
     }
 }
 

@@ -222,13 +222,17 @@ impl UserList {
         // Notices are read while the list is merged, because only some thousands are kept.
         let noticing = async {
             while let Some(noticed) = notices.next().await {
-                if !is_of_users(&noticed) {
-                    continue;
-                }
-                changed.notify_one();
-                let is_other_record = matches!(&noticed, Watched::Notice(Notice::Put { key, .. }) if **key != *head);
-                if !is_other_record {
-                    self.file_changed.notify_one();
+                if let Watched::Notice(Notice::Put { key, .. } | Notice::Deleted { key, .. }) = &noticed
+                    && key.starts_with(MANUAL_CONTACTS)
+                {
+                    self.phone_book_changed();
+                } else if is_of_users(&noticed) {
+                    changed.notify_one();
+                    let is_other_record =
+                        matches!(&noticed, Watched::Notice(Notice::Put { key, .. }) if **key != *head);
+                    if !is_other_record {
+                        self.file_changed.notify_one();
+                    }
                 }
             }
         };
@@ -286,9 +290,7 @@ pub async fn write_records<T: RecordBody + PartialEq + Clone + Sync>(
 
 fn is_of_users(noticed: &Watched) -> bool {
     match noticed {
-        Watched::Notice(Notice::Put { key, .. } | Notice::Deleted { key, .. }) => {
-            key.starts_with(PREFIX) || key.starts_with(MANUAL_CONTACTS)
-        }
+        Watched::Notice(Notice::Put { key, .. } | Notice::Deleted { key, .. }) => key.starts_with(PREFIX),
         // A lost node may have left its users file half written.
         Watched::Notice(Notice::Replaced | Notice::Fenced { .. }) | Watched::Missed(_) => true,
         Watched::Notice(_) => false,

@@ -4,23 +4,24 @@ mod merge;
 mod phones;
 mod search;
 mod sharers;
+mod table;
 #[cfg(test)]
 mod tests;
 mod written_number;
 
+use std::collections::BTreeSet;
 use std::hash::{DefaultHasher, Hash, Hasher};
+use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
 pub use self::merge::{Namesakes, name_key};
-use self::merge::{address_key, merge, number_key};
+use self::merge::{address_key, number_key};
 pub use self::phones::{NamedPhone, NamesOfUsers, find_users};
 pub use self::search::Search;
 use self::search::{Spelling, fold};
-use self::sharers::{SHARERS_MAX, Sharer};
+use self::table::{Table, links};
 pub use self::written_number::{contact_uri, uri_of_number};
-use super::text_rows::TextRows;
-use super::user_index::user_hash;
 use super::user_list::{ListedUser, Person};
 use crate::numbers::tel::Tel;
 
@@ -40,80 +41,92 @@ pub struct Contact {
     pub phones: Vec<String>,
 }
 
-/// Immutable. 200,000 people take about 40 MB.
+/// The most contacts that are added or removed without a new table.
+const PATCH_MAX: usize = 128;
+
+/// Immutable. 200,000 people take about 45 MB.
 #[derive(Debug, Default)]
 pub struct PhoneBook {
-    /// Name, department, title, mail and SIP address, then the numbers. In order of names.
-    people: TextRows,
-    /// The text that a search reads, in the same order.
-    folded: TextRows,
-    /// Hashes of numbers and addresses, with the rows that have them. Sorted.
-    keys: Box<[(u64, u32)]>,
-    /// Hashes of the numbers that several contacts share, with their company or their names. Sorted.
-    shared_names: Box<[(u64, Box<str>)]>,
-    /// The rows with a SIP address, in order of departments and then of names.
-    users: Box<[UserRow]>,
+    /// A [patched](Self::patched) book shares it with the former one.
+    base: Arc<Table>,
+    /// The rows of the base that were removed since, and their links.
+    hidden: BTreeSet<usize>,
+    hidden_links: BTreeSet<u64>,
+    /// The contacts that were added since, their table, and the place of each of its rows in the base.
+    added: Vec<Contact>,
+    patch: Table,
+    places: Vec<usize>,
 }
+
+/// A row of the base or of the patch.
+type Row<'b> = (&'b Table, usize);
 
 /// A person with a SIP address. [`PhoneBook::contact_at`] reads the rest.
 #[derive(Clone, Copy, Debug)]
 pub struct UserRow {
     row: u32,
-    /// See [`user_hash`].
+    /// See [`user_hash`](super::user_index::user_hash).
     pub hash: u64,
 }
 
 impl PhoneBook {
     /// Entries of the same person become one. If they differ, the first one counts.
     pub fn new(contacts: impl IntoIterator<Item = Contact>) -> Self {
-        let mut people = merge(contacts);
-        people.sort_by_cached_key(|contact| (fold(display_name(contact), Spelling::Plain), contact.sip.clone()));
-
-        let mut book = Self::default();
-        let mut keys: Vec<Sharer> = Vec::new();
-        for (row, contact) in (0_u32..).zip(&people) {
-            let texts = contact.person.texts().into_iter().chain([contact.sip.as_str()]);
-            book.people.push(texts.chain(contact.numbers.iter().map(String::as_str)));
-            book.folded.push([folded(contact).as_str()]);
-            keys.extend(Sharer::all_of(contact, row));
-        }
-        book.people.shrink_to_fit();
-        book.folded.shrink_to_fit();
-
-        keys.sort_unstable();
-        keys.dedup_by_key(|sharer| (sharer.hash, sharer.row));
-        book.index(&keys, &people);
-
-        let user = |(row, contact): (u32, &Contact)| Some(UserRow { row, hash: user_hash(&contact.sip)? });
-        book.users = (0_u32..).zip(&people).filter_map(user).collect();
-        book.users.sort_by_key(|user| &people[user.row as usize].person.department);
-        book
+        Self { base: Arc::new(Table::new(contacts)), ..Self::default() }
     }
 
-    /// Decides whom each number or address names. `all` is sorted.
-    fn index(&mut self, all: &[Sharer], people: &[Contact]) {
-        let mut keys = Vec::new();
-        let mut shared_names = Vec::new();
-        for with_key in all.chunk_by(|one, other| one.hash == other.hash) {
-            let hash = with_key[0].hash;
-            let callers = sharers::callers(with_key, people);
-            keys.extend(callers.iter().take(SHARERS_MAX).map(|caller| (hash, caller.row)));
-            if let Some(company) = sharers::company(with_key, people) {
-                shared_names.push((hash, Box::<str>::from(company)));
-            } else if let Some(names) = sharers::names(&callers, people) {
-                shared_names.push((hash, names.into_boxed_str()));
-            }
+    /// This book after some outside contacts have changed. `None`: make a new one, because too many have changed, or one of
+    /// them shares a number or a mail address with another entry.
+    pub fn patched(&self, removed: &[Contact], added: &[Contact]) -> Option<Self> {
+        if self.hidden.len() + self.added.len() + removed.len() + added.len() > PATCH_MAX {
+            return None;
         }
-        self.keys = keys.into_boxed_slice();
-        self.shared_names = shared_names.into_boxed_slice();
+        let (mut hidden, mut hidden_links) = (self.hidden.clone(), self.hidden_links.clone());
+        let mut contacts = self.added.clone();
+        let mut freed = BTreeSet::new();
+        for contact in removed {
+            let links = links(contact);
+            if !contact.is_outside() || links.iter().any(|link| self.entries_with(*link) != 1) {
+                return None;
+            }
+            if let Some(at) = contacts.iter().position(|other| other == contact) {
+                contacts.remove(at);
+            } else {
+                hidden.insert(self.base.row_of(hash_of(&number_key(contact.numbers.first()?)?))?);
+                hidden_links.extend(&links);
+            }
+            freed.extend(links);
+        }
+
+        let mut taken = BTreeSet::new();
+        for contact in added {
+            let is_free = |link| (freed.contains(&link) || self.entries_with(link) == 0) && taken.insert(link);
+            if !contact.is_outside() || !links(contact).into_iter().all(is_free) {
+                return None;
+            }
+            contacts.push(contact.clone());
+        }
+        let patch = Table::new(contacts.iter().cloned());
+        let places = (0..patch.len()).map(|row| self.base.place_of(&patch.contact(row))).collect();
+        Some(Self { base: self.base.clone(), hidden, hidden_links, added: contacts, patch, places })
+    }
+
+    /// Whether any entry has a number or the mail address of this contact.
+    pub fn has_key_of(&self, contact: &Contact) -> bool {
+        links(contact).into_iter().any(|link| self.entries_with(link) > 0)
+    }
+
+    fn entries_with(&self, link: u64) -> usize {
+        let in_base = if self.hidden_links.contains(&link) { 0 } else { self.base.entries_with(link) };
+        in_base + self.patch.entries_with(link)
     }
 
     pub fn len(&self) -> usize {
-        self.people.len()
+        self.base.len() - self.hidden.len() + self.patch.len()
     }
 
     pub fn is_empty(&self) -> bool {
-        self.people.is_empty()
+        self.len() == 0
     }
 
     /// The people whose names, departments, addresses or numbers have every word of `search`: at most `max`, and the
@@ -123,8 +136,8 @@ impl PhoneBook {
         let mut first = Vec::new();
         let mut later = Vec::new();
         let mut total = 0;
-        for row in 0..self.len() {
-            let text = self.folded.text(row);
+        for row @ (table, at) in self.rows() {
+            let text = table.folded.text(at);
             if search.finds(text) {
                 total += 1;
                 let found = if search.finds_beginnings(text) { &mut first } else { &mut later };
@@ -133,7 +146,7 @@ impl PhoneBook {
                 }
             }
         }
-        (first.into_iter().chain(later).take(max).map(|row| self.contact(row)).collect(), total)
+        (first.into_iter().chain(later).take(max).map(|(table, at)| table.contact(at)).collect(), total)
     }
 
     /// Finds people like [`Self::find`], in the order of what `place` returns, then of names. `place` is called for
@@ -146,63 +159,57 @@ impl PhoneBook {
     ) -> (Vec<Contact>, usize) {
         let search = Search::new(search);
         let mut found = Vec::new();
-        for row in 0..self.len() {
-            if search.finds(self.folded.text(row)) {
-                found.push((place(&self.contact(row)), row));
+        for row @ (table, at) in self.rows() {
+            if search.finds(table.folded.text(at)) {
+                found.push((place(&table.contact(at)), row));
             }
         }
-        found.sort_unstable();
+        found.sort_by(|(one, _), (other, _)| one.cmp(other));
         let total = found.len();
-        (found.into_iter().take(max).map(|(_, row)| self.contact(row)).collect(), total)
+        (found.into_iter().take(max).map(|(_, (table, at))| table.contact(at)).collect(), total)
     }
 
     /// The name that belongs to a number or SIP address. If contacts share it, this is their company or their names.
     /// `None`: it is unknown, or several colleagues have it.
     pub fn name_of(&self, number_or_address: &str) -> Option<&str> {
         let key = number_key(number_or_address).or_else(|| address_key(number_or_address))?;
-        let hash = hash_of(&key);
-        if let Ok(at) = self.shared_names.binary_search_by_key(&hash, |(hash, _)| *hash) {
-            return Some(&self.shared_names[at].1);
+        if let Some(name) = self.base.shared_name(hash_of(&key)) {
+            return Some(name);
         }
-        self.people.fields(self.row_of(&key)?).next().filter(|name| !name.is_empty())
+        self.row_of(&key).map(|(table, at)| table.name(at)).filter(|name| !name.is_empty())
     }
 
     /// The person with this SIP address or number. `None`: it is unknown, or several people have it.
     pub fn contact_of(&self, address_or_number: &str) -> Option<Contact> {
-        if let Some(address) = address_key(address_or_number)
-            && let Some(row) = self.row_of(&address)
-        {
-            return Some(self.contact(row));
-        }
-        let row = self.row_of(&number_key(address_or_number)?)?;
-        Some(self.contact(row))
+        let mut keys = address_key(address_or_number).into_iter().chain(number_key(address_or_number));
+        keys.find_map(|key| self.row_of(&key)).map(|(table, at)| table.contact(at))
     }
 
     /// The people with a SIP address: those of this department, of the following ones, and of the preceding ones.
     pub fn users_around(&self, department: &str) -> [&[UserRow]; 3] {
         let order = |user: &UserRow| self.contact_at(*user).person.department.as_str().cmp(department);
-        let (preceding, rest) = self.users.split_at(self.users.partition_point(|user| order(user).is_lt()));
+        let (preceding, rest) = self.base.users.split_at(self.base.users.partition_point(|user| order(user).is_lt()));
         let (own, following) = rest.split_at(rest.partition_point(|user| order(user).is_eq()));
         [own, following, preceding]
     }
 
     pub fn contact_at(&self, user: UserRow) -> Contact {
-        self.contact(user.row as usize)
+        self.base.contact(user.row as usize)
     }
 
-    fn row_of(&self, key: &str) -> Option<usize> {
+    fn row_of(&self, key: &str) -> Option<Row<'_>> {
         let hash = hash_of(key);
-        let from = self.keys.partition_point(|(candidate, _)| *candidate < hash);
-        let mut rows = self.keys[from..].iter().take_while(|(candidate, _)| *candidate == hash);
-        let (Some((_, row)), None) = (rows.next(), rows.next()) else { return None };
-        Some(*row as usize)
+        let in_base = self.base.row_of(hash).filter(|at| !self.hidden.contains(at));
+        in_base.map(|at| (&*self.base, at)).or_else(|| Some((&self.patch, self.patch.row_of(hash)?)))
     }
 
-    fn contact(&self, row: usize) -> Contact {
-        let mut fields = self.people.fields(row);
-        let person = Person::of_texts(&mut fields);
-        let sip = fields.next().unwrap_or_default().to_owned();
-        Contact { person, sip, numbers: fields.map(str::to_owned).collect(), phones: Vec::new() }
+    /// In order of names.
+    fn rows(&self) -> impl Iterator<Item = Row<'_>> {
+        let mut from = 0;
+        self.places.iter().copied().chain([self.base.len()]).enumerate().flat_map(move |(next, place)| {
+            let before = (std::mem::replace(&mut from, place)..place).filter(|at| !self.hidden.contains(at));
+            before.map(|at| (&*self.base, at)).chain((next < self.patch.len()).then_some((&self.patch, next)))
+        })
     }
 }
 
@@ -226,48 +233,6 @@ impl From<ListedUser> for Contact {
         let phones = vec![user.appearance.device];
         Self { person: user.person, sip: user.appearance.sip, numbers: number.into_iter().collect(), phones }
     }
-}
-
-/// People without a name are listed by address or number.
-fn display_name(contact: &Contact) -> &str {
-    let texts = [&contact.person.name, &contact.sip, &contact.person.mail];
-    let label = texts.into_iter().find(|text| !text.is_empty()).or(contact.numbers.first());
-    label.map(|text| text.trim_start_matches("sip:")).unwrap_or_default()
-}
-
-/// All texts by which a person can be found, after a blank.
-fn folded(contact: &Contact) -> String {
-    let Person { name, department, title, mail, .. } = &contact.person;
-    let sip = contact.sip.trim_start_matches("sip:");
-    let mail = if mail.eq_ignore_ascii_case(sip) { "" } else { mail };
-    let mut text = String::new();
-    for part in [name, department, title, sip, mail].into_iter().filter(|part| !part.is_empty()) {
-        let plain = fold(part, Spelling::Plain);
-        text.push(' ');
-        text.push_str(&plain);
-        if part.is_ascii() {
-            continue;
-        }
-        let long = fold(part, Spelling::Long);
-        if long != plain {
-            text.push(' ');
-            text.push_str(&long);
-        }
-    }
-    for number in contact.numbers.iter().filter_map(|number| Tel::parse(number).ok()) {
-        for digits in std::iter::once(number.number).chain(number.ext) {
-            text.push(' ');
-            text.push_str(digits.trim_start_matches(['+', '0']));
-        }
-    }
-    for phone in &contact.phones {
-        let phone = fold(phone, Spelling::Plain);
-        if !text.contains(&phone) {
-            text.push(' ');
-            text.push_str(&phone);
-        }
-    }
-    text
 }
 
 /// A text as lists are sorted by it: without case, accents and punctuation. `None`: nothing is left.

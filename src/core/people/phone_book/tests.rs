@@ -1,3 +1,8 @@
+use std::collections::BTreeMap;
+use std::slice::from_ref;
+
+use proptest::prelude::*;
+
 use super::*;
 use crate::people::appearance::Appearance;
 
@@ -216,5 +221,43 @@ fn a_number_of_several_contacts_names_their_company_and_an_extension_hides_no_co
         ("tel:+49891230", None),
     ] {
         assert_eq!(book.name_of(number), name, "{number}");
+    }
+}
+
+#[test]
+fn only_a_contact_that_shares_nothing_is_patched_in() {
+    let (ute, udo) = (contact("Ute", "", &["tel:+4930111"]), contact("Udo", "", &["tel:+4930111"]));
+    let with_ute = book().patched(&[], from_ref(&ute)).unwrap();
+    assert_eq!((with_ute.name_of("tel:+4930111"), with_ute.has_key_of(&udo)), (Some("Ute"), true));
+    assert!(with_ute.patched(&[], from_ref(&udo)).is_none());
+    assert_eq!(with_ute.patched(&[ute], &[udo]).unwrap().name_of("tel:+4930111"), Some("Udo"));
+    assert!(book().patched(&[], &[contact("A. Beck", "anna@contoso.com", &["tel:+4930222"])]).is_none());
+}
+
+proptest! {
+    /// Each step adds, replaces or removes the contact with one of eight names. Their numbers and addresses may collide.
+    #[test]
+    fn a_patched_book_answers_as_a_new_one(steps in prop::collection::vec((0..8_u8, 0..24_usize, 0..30_usize), 1..40)) {
+        let number = |n: usize| format!("tel:+4930555{}{}", n / 2, ["", ";ext=7"][n % 2]);
+        let made = |stored: &BTreeMap<u8, Contact>| {
+            PhoneBook::new([user("D", "d", &number(0), "5101")].into_iter().chain(stored.values().cloned()))
+        };
+        let mut stored = BTreeMap::new();
+        let mut book = made(&stored);
+        for (id, nth, mail) in steps {
+            let mail = if mail < 4 { format!("{mail}@example.com") } else { String::new() };
+            let name = format!("{} {id}", char::from(b'A' + id));
+            let added = Vec::from_iter((nth < 20).then(|| contact(&name, &mail, &[&number(nth)])));
+            let removed = Vec::from_iter(stored.remove(&id));
+            stored.extend(added.iter().map(|contact| (id, contact.clone())));
+            book = book.patched(&removed, &added).unwrap_or_else(|| made(&stored));
+
+            let new = made(&stored);
+            prop_assert_eq!((book.len(), book.find("", 9)), (new.len(), new.find("", 9)));
+            for number in (0..20).map(number) {
+                prop_assert_eq!(book.name_of(&number), new.name_of(&number));
+                prop_assert_eq!(book.contact_of(&number), new.contact_of(&number));
+            }
+        }
     }
 }
