@@ -83,7 +83,7 @@ impl PersonRegistry {
 
     /// Reads every record, and skips unreadable ones.
     pub fn all(&self) -> impl Iterator<Item = AddressRecord> {
-        self.0.load_all::<AddressRecord>(PREFIX).flatten().map(|stored| stored.value)
+        self.0.load_partial::<AddressRecord, AddressRecord>(PREFIX).flatten().map(|stored| stored.value)
     }
 
     /// The records that bind or bar this account of single sign-on. Reads every record, on another thread.

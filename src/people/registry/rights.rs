@@ -89,7 +89,7 @@ impl BoundNames {
     /// Reads every record.
     fn read(registry: &PersonRegistry) -> Self {
         let mut names = Self::default();
-        for loaded in registry.0.load_all::<AddressRecord>(PREFIX) {
+        for loaded in registry.0.load_partial::<AddressRecord, AddressRecord>(PREFIX) {
             let AddressRecord { address, person: registered, ended_names, .. } = match loaded {
                 Ok(loaded) => loaded.value,
                 Err(error) => {

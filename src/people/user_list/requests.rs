@@ -11,10 +11,11 @@ use lyncpin_core::sort_order::SortOrder;
 use lyncpin_http::{ApiError, Backend, Done, Refusal, is_masked_id};
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::store::site::EditError;
-use lyncpin_node::store::{CommitRefused, Unreadable};
+use lyncpin_node::store::{CommitRefused, Loaded, Unreadable};
 
 use super::alerts::users_file_alert;
 use super::feature::Users;
+use super::records::{ManualUser, manual_key};
 use super::view::{ListedUserView, UserColumn, UserSourceView};
 use super::{Head, InUse, ListedEntry, SourceTrouble, UserList};
 
@@ -169,7 +170,12 @@ impl Users {
     }
 
     pub fn listed_user(&self, id: &str) -> Option<ListedUserView> {
-        let found = self.list.entries().find(|entry| entry.user.id == id || is_masked_id(id, &entry.user.id))?;
+        let found = match self.list.records().load::<ManualUser>(&manual_key(id)) {
+            Ok(Some(Loaded { value: ManualUser { user, revision, .. }, .. })) => {
+                ListedEntry { source: Source::Manual, user, revision }
+            }
+            _ => self.list.entries().find(|entry| entry.user.id == id || is_masked_id(id, &entry.user.id))?,
+        };
         Some(checked_view(found, &self.list))
     }
 

@@ -59,7 +59,7 @@ pub(crate) fn masked(list: &UserList) -> impl Iterator<Item = SourceRow> {
 }
 
 pub fn manual_rows(list: &UserList) -> impl Iterator<Item = SourceRow> {
-    readable(list.records().load_all::<ManualUser>(MANUAL)).map(|entry| {
+    readable(list.records().load_partial::<ManualUser, ManualUser>(MANUAL)).map(|entry| {
         let ManualUser { user, revision, employee_id, is_exception, is_imported, .. } = entry;
         SourceRow { source: Source::Manual, user, revision, employee_id, is_exception, is_imported }
     })
