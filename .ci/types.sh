@@ -11,8 +11,8 @@ mkdir -p target/lint
 "$tools/node_modules/.bin/tsc" --noEmit --checkJs --pretty false --project src/web/jsconfig.json || failed=1
 
 mapfile -t files < <(git grep --untracked --files-with-matches '' -- '*.py')
-# One folder at a time: two of them may have modules of the same name. Some use those of tests/asterisk and tests/support.
+# One folder at a time: two of them may have modules of the same name. Some use those of these three.
 for folder in $(dirname "${files[@]}" | sort -u); do
-    MYPYPATH=tests/asterisk:tests/support "$tools/bin/mypy" --strict --no-error-summary --cache-dir "$tools/mypy" "$folder"/*.py || failed=1
+    MYPYPATH=tests/asterisk:tests/support:benches "$tools/bin/mypy" --strict --no-error-summary --cache-dir "$tools/mypy" "$folder"/*.py || failed=1
 done
 exit $failed

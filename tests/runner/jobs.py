@@ -22,6 +22,7 @@ IS_LONG = bool(os.environ.get("LYNCPIN_LONG"))
 SYSTEMS = ["csta", "cisco", "asterisk", "genesys", "avaya"]
 # Each of these jobs has one site, whereas a job of Rust tests has two.
 SYSTEM_LOAD = 0.65
+GROWTH = [sys.executable, "-B", "benches/growth/run.py"]
 SUITE_PATH = {"PYTHONPATH": "tests/support:tests/asterisk"}
 
 # One profile and one set of features serve all jobs, because each other choice would compile the large crates again.
@@ -167,6 +168,8 @@ def table() -> list[Job]:
         # A run with too few operations proves nothing.
         Job("chaos", [".ci/chaos", "live"], "live", READY, load=ALONE, environment=LIVE_CHAOS),
         Job("types", [".ci/types.sh"], after=BUILT, load=IDLE),
+        Job("growth", [*GROWTH, "--check"], "routes", BUILT, load=IDLE),
+        Job("growth", [*GROWTH, "--people", "20", "40", "--rounds", "1"], "rows", READY, is_isolated=True),
         Job("openapi", [".ci/openapi.sh"], after=BUILT, load=IDLE),
         Job(
             "chaos", ["target/ci/chaos", "sim", "--seeds", "24", "--no-corpus", "--twice", "2"], "sim", BUILT, load=IDLE

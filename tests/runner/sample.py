@@ -34,6 +34,7 @@ SAMPLE: Sample = {
         ],
     },
     "day": {"asterisk": WHOLE},
+    "growth": {"routes": WHOLE},
     "node": {
         "asterisk": ["asterisk::calls::", "asterisk::first_phone::", "asterisk::link::"],
         "active_directory": ["active_directory::sign_in::"],

@@ -1,0 +1,54 @@
+"""Measures the wait for a piece of work, and the processor time that it costs all three machines until they are idle again."""
+
+import statistics
+import time
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+
+WINDOW_S, IDLE_S = 0.1, 6.0
+# A window counts as idle with this much more than the average of an idle site.
+NOISE_S = 0.01
+SETTLES_WITHIN_S = 120.0
+
+
+@dataclass
+class Cost:
+    wait_s: float
+    processor_s: float
+
+    @staticmethod
+    def median(costs: Sequence["Cost"]) -> "Cost":
+        return Cost(*(statistics.median(values) for values in zip(*((one.wait_s, one.processor_s) for one in costs))))
+
+
+class Meter:
+    def __init__(self, pids: Sequence[int]) -> None:
+        # As clock_getcpuclockid(3) makes them, which Python lacks.
+        self.clocks = [(~pid << 3) | 2 for pid in pids]
+        self.idle_share = 1.0
+        while True:
+            former, before = self.idle_share, self.used_s()
+            time.sleep(IDLE_S)
+            self.idle_share = (self.used_s() - before) / IDLE_S
+            if self.idle_share > 0.8 * former and self.idle_share < 0.8:
+                break
+
+    def used_s(self) -> float:
+        return sum(map(time.clock_gettime, self.clocks))
+
+    def settle(self) -> None:
+        until = time.monotonic() + SETTLES_WITHIN_S
+        while time.monotonic() < until:
+            before = self.used_s()
+            time.sleep(WINDOW_S)
+            if self.used_s() - before < self.idle_share * WINDOW_S + NOISE_S:
+                return
+        raise SystemExit("the site does not become idle")
+
+    def measure(self, work: Callable[[], object]) -> Cost:
+        self.settle()
+        before, began = self.used_s(), time.monotonic()
+        work()
+        wait_s = time.monotonic() - began
+        self.settle()
+        return Cost(wait_s, max(0.0, self.used_s() - before - self.idle_share * (time.monotonic() - began)))
