@@ -29,6 +29,19 @@ NO_SESSIONS, WATCHED = "no sessions", "watched"
 GIVES_UP_AFTER_S = 300
 
 
+def address(phone: int) -> str:
+    return f"sip:user{phone}@contoso.com"
+
+
+def line(phone: int) -> str:
+    return f"tel:+1425{phone:07};ext={phone}"
+
+
+def processor_s(pid: int) -> float:
+    """The clock's id is that of clock_getcpuclockid(3), which Python lacks."""
+    return time.clock_gettime((~pid << 3) | 2)
+
+
 def at_phone(op: str, phone: int, **members: object) -> None:
     reply = control(PBX_CONTROL, op, device=str(phone), **members)
     if not reply["ok"]:

@@ -19,7 +19,7 @@ from outside_calls import write_history
 from postfix import SETTINGS as MAIL
 from rig import DIRECT, PASSWORD, PROGRAM, TOKEN, VOTERS, insist, until
 from scripted_mail import ScriptedMail
-from simulated_site import FIRST, GIVES_UP_AFTER_S
+from simulated_site import FIRST, GIVES_UP_AFTER_S, address, line
 
 PAGE = "http://127.0.0.1:8081"
 CONTACTS_FOR_EACH, PEOPLE_FOR_EACH_ACCOUNT, PEOPLE_FOR_EACH_CALL_BACK = 4, 20, 2
@@ -46,14 +46,6 @@ url = "http://127.0.0.1:{crm}/calls"
 password_file = "signature"
 [mail]
 """
-
-
-def address(phone: int) -> str:
-    return f"sip:user{phone}@contoso.com"
-
-
-def line(phone: int) -> str:
-    return f"tel:+1425{phone:07};ext={phone}"
 
 
 class Company(Gateway):

@@ -5,6 +5,8 @@ import time
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
+from simulated_site import processor_s
+
 WINDOW_S, IDLE_S = 0.1, 6.0
 # A window counts as idle with this much more than the average of an idle site.
 NOISE_S = 0.01
@@ -23,8 +25,7 @@ class Cost:
 
 class Meter:
     def __init__(self, pids: Sequence[int]) -> None:
-        # As clock_getcpuclockid(3) makes them, which Python lacks.
-        self.clocks = [(~pid << 3) | 2 for pid in pids]
+        self.pids = pids
         self.idle_share = 1.0
         while True:
             former, before = self.idle_share, self.used_s()
@@ -34,7 +35,7 @@ class Meter:
                 break
 
     def used_s(self) -> float:
-        return sum(map(time.clock_gettime, self.clocks))
+        return sum(map(processor_s, self.pids))
 
     def settle(self) -> None:
         until = time.monotonic() + SETTLES_WITHIN_S

@@ -7,9 +7,10 @@ from functools import partial
 from typing import Any
 from urllib.parse import quote
 
-from company import ANNA, BEN, DESK, LYNC, PAGE, SPARE_PHONES, Company, address, line
+from company import ANNA, BEN, DESK, LYNC, PAGE, SPARE_PHONES, Company
 from gateway import pbx
 from rig import PASSWORD, until
+from simulated_site import address, line
 
 Work = Callable[[], object]
 Prepare = Callable[[Company], Work]
