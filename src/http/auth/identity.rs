@@ -104,8 +104,8 @@ pub fn hashed_token(token: &str) -> String {
 
 /// The name in the header; it is not authenticated.
 pub(crate) fn operator_of(headers: &HeaderMap) -> String {
-    let operator = headers.get(OPERATOR_HEADER).and_then(|value| value.to_str().ok()).unwrap_or_default();
-    operator.chars().take(64).collect()
+    let operator = headers.get(OPERATOR_HEADER).map(|value| String::from_utf8_lossy(value.as_bytes()));
+    operator.unwrap_or_default().chars().take(64).collect()
 }
 
 /// Finds a sign-in by its id. `None`: it has ended, or never existed. Err: this node cannot read the sign-ins yet.
@@ -201,6 +201,13 @@ pub fn unauthorized(reason: &str) -> Response {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_operator_s_name_keeps_its_accents() {
+        let mut headers = HeaderMap::new();
+        headers.insert(OPERATOR_HEADER, "Jörg Ärger".as_bytes().try_into().unwrap());
+        assert_eq!(operator_of(&headers), "Jörg Ärger");
+    }
 
     #[test]
     fn a_token_is_random_and_its_id_does_not_contain_it() {
