@@ -91,7 +91,7 @@ impl Scope {
         match self {
             Self::One(id) => beside(id),
             Self::New(contact)
-                if let Some((book, count)) = list.phone_book_with_all_entered()
+                if let Some((book, count)) = list.phone_book_with_all_entered(plan)
                     && count < CONTACTS_MAX
                     && !book.has_key_of(&translated(contact.clone(), plan))
                     && !book.has_key_of(&Contact { numbers: uris(contact, plan), ..Contact::default() })

@@ -139,10 +139,10 @@ impl UserList {
         book
     }
 
-    /// The phone book and the number of its entered contacts, if it has all that are stored now. Never waits.
-    pub(super) fn phone_book_with_all_entered(&self) -> Option<(Arc<PhoneBook>, usize)> {
-        let (made, entered) = (self.book.made.load(), self.records().store().scan(MANUAL_CONTACTS));
-        differing(&entered, &made.entered).next().is_none().then(|| (made.book.clone(), made.entered_count))
+    /// The phone book with the entered contacts that are stored now, and their number. `None`: that would take long.
+    pub(super) fn phone_book_with_all_entered(&self, plan: &DialPlan) -> Option<(Arc<PhoneBook>, usize)> {
+        let made = self.book.made.load().patched(&self.records().store().scan(MANUAL_CONTACTS), plan)?;
+        Some((made.book, made.entered_count))
     }
 
     /// Makes it after each change, so that callers have names. That takes a tenth of the time at most.
