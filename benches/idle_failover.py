@@ -46,12 +46,11 @@ class Site(Gateway):
             "users",
             PROGRAM,
             *f"lab users --users {users - PROBES} --first {FIRST + PROBES} --quiet --listen 127.0.0.1:5061".split(),
-            *(f"--gateway=127.0.0.1:{PORTS[2] + node}" for node in (SERVING, SURVIVOR)),
+            f"--gateway=127.0.0.1:{PORTS[2] + SERVING}",
             *("--user-pattern", "sip:user{n}@contoso.com", "--line-pattern", "tel:+1425{n:07};ext={n}"),
-            *("--sign-ins-per-s=1000", "--calls-per-s=0", "--duration-s=3600", "--patience-ms=60000"),
+            *("--sign-ins-per-s=600", "--calls-per-s=0", "--duration-s=3600", "--patience-ms=60000"),
         )
         until("all users have signed in", lambda: self.at_links("sessions") >= users, GIVES_UP_AFTER_S, 1)
-        self.admin("POST", "switchover", node=SURVIVOR)
         until("both nodes monitor each phone", lambda: self.at_links("monitors") >= 2 * users, GIVES_UP_AFTER_S, 1)
 
     def at_links(self, member: str) -> int:
@@ -104,7 +103,7 @@ def main() -> None:
     users = parser.parse_args().users
     with tempfile.TemporaryDirectory() as folder, closing(Site(Path(folder))) as site:
         site.open(users)
-        # A switchover has the same aftermath as a failover.
+        # A session's first keep-alive may be recorded.
         time.sleep(MINUTE_S)
         site.minute("an ordinary minute", lambda: None)
         site.minute("the minute after kill -9", site.fail_over)

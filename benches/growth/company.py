@@ -5,7 +5,6 @@ import time
 import urllib.error
 import urllib.request
 from collections.abc import Callable
-from concurrent.futures import ThreadPoolExecutor
 from itertools import count
 from pathlib import Path
 from random import Random
@@ -25,7 +24,7 @@ PAGE = "http://127.0.0.1:8081"
 CONTACTS_FOR_EACH, PEOPLE_FOR_EACH_ACCOUNT, PEOPLE_FOR_EACH_CALL_BACK = 4, 20, 2
 # The phones of the people who act in the rows. Only the first has two lines, and only the second is the front desk.
 ANNA, DESK, BEN, LYNC = range(FIRST, FIRST + 4)
-SPARE_PHONES = 100
+SPARE_PHONES, CALLS_A_SECOND = 100, 100
 SYLLABLES = [start + vowel for start in "bdfghklmnprstvwz" for vowel in "aeiouö"]
 DEPARTMENTS = ["Sales", "Support", "Finance", "Legal", "Research", "Production", "Logistics", "Marketing"]
 TABLES = """
@@ -39,7 +38,7 @@ list = "full"
 [phone_page]
 listen = ["tcp://127.0.0.1:808{voter}"]
 callers_shown_to = ["{desk}"]
-front_desk_numbers = ["*"]
+front_desk_numbers = ["all"]
 [[webhooks.receivers]]
 name = "crm"
 url = "http://127.0.0.1:{crm}/calls"
@@ -61,6 +60,7 @@ class Company(Gateway):
         self.start_pbx(*f"{links} --first-extension {FIRST} --phones {self.people + SPARE_PHONES}".split())
         (self.folder / "signature").write_text("whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw")
         mail = "".join(f"{key} = {json.dumps(value)}\n" for key, value in MAIL.items())
+        now_ms = int(time.time() * 1000)
         for voter in VOTERS:
             tables = TABLES.format(voter=voter, desk=address(DESK), crm=CRM_PORT) + mail
             # Keep-alives would only add noise to the processor times.
@@ -68,7 +68,7 @@ class Company(Gateway):
             self.write(voter, tables, cluster='pace = "wan"', sip=sip)
             if voter in self.nodes:
                 (history := self.folder / f"data{voter}/history").mkdir(parents=True)
-                write_history(history, self.people, int(time.time() * 1000), lacks_an_hour=False)
+                write_history(history, self.people, now_ms, lacks_an_hour=False)
         self.start_missing()
         self.until_ready()
 
@@ -89,12 +89,13 @@ class Company(Gateway):
     def sign_in_to_lync(self) -> None:
         users = f"lab users --gateway 127.0.0.1:5071 --users {self.people - 4} --first {FIRST + 4} --quiet"
         patterns = "--user-pattern sip:user{n}@contoso.com --line-pattern tel:+1425{n:07};ext={n}"
-        load = "--sign-ins-per-s 1000 --calls-per-s 0 --duration-s 36000 --patience-ms 60000"
+        load = "--sign-ins-per-s 600 --calls-per-s 0 --duration-s 36000 --patience-ms 60000"
         self.spawn("users", PROGRAM, *f"{users} {patterns} {load}".split())
 
         def have_signed_in() -> bool:
-            sessions = self.ask("GET", f"sessions?max=1&like=user{FIRST + self.people - 1}@")["sessions"]
-            return bool(sessions)
+            """Each phone also has a watch."""
+            links = [link for node in self.nodes for link in self.admin("GET", "links", node=node)]
+            return bool(sum(link["sessions"] for link in links) >= 2 * self.people - 4)
 
         until("all people are signed in to Lync", have_signed_in, GIVES_UP_AFTER_S, every_s=1)
 
@@ -128,13 +129,16 @@ class Company(Gateway):
         """Returns the caller's number."""
         caller = self.outside_number()
         pbx("ring", device=str(phone), **{"from": caller})
-        pbx("hangup", device=str(phone))
+        pbx("hangup", device=caller)
         return caller
 
     def miss_calls(self, calls: int) -> None:
         """The front desk owes their call-backs."""
-        with ThreadPoolExecutor(2) as callers:
-            list(callers.map(self.miss_call, range(FIRST + self.people - calls, FIRST + self.people)))
+        for phone in range(FIRST + self.people - calls, FIRST + self.people):
+            self.miss_call(phone)
+            time.sleep(1 / CALLS_A_SECOND)
+        until("the front desk has call-backs", lambda: self.page(DESK, "GET")["missed"])
+        until("the CRM has all events", lambda: not self.ask("GET", "webhooks")[0]["queued"], GIVES_UP_AFTER_S)
 
     def ask(self, method: str, path: str, body: object = None, token: str = TOKEN, url: str = "") -> Any:
         """Returns the JSON of the answer, or else its bytes. A stream is only opened.

@@ -275,7 +275,7 @@ def miss_call(site: Company) -> Work:
 
 def call_back(site: Company) -> dict[str, object]:
     caller = site.miss_call(BEN)
-    site.until_page(BEN, lambda view: view["missed"])
+    site.until_page(BEN, lambda view: caller in str(view["missed"]))
     return {"number": f"tel:{caller}", "at_ms": int(time.time() * 1000)}
 
 
