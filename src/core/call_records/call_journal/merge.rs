@@ -240,7 +240,8 @@ impl Journal {
                 self.open[at].call.is_estimated = open.call.is_estimated;
             }
         }
-        self.tidy(&|_| true);
+        // The next write applies the limit, after it has archived the older calls.
+        self.name_users();
     }
 
     /// Finds the open entry of a report: by its id, or else by its leg, or else by the whole call for which it rings.
@@ -281,7 +282,7 @@ impl Journal {
 mod tests {
     use proptest::prelude::*;
 
-    use super::super::{PartyChange, Source, Whole};
+    use super::super::{PartyChange, RECENT_MAX, Source, Whole};
     use super::*;
 
     /// The reports of a call that rings, is answered, gets another party and ends.
@@ -341,6 +342,15 @@ mod tests {
         let once = pair.clone();
         pair.add_time_alone(&base, &alone);
         assert_eq!(pair, once, "a commit with an unknown result is repeated");
+    }
+
+    #[test]
+    fn a_full_journal_loses_no_call_to_those_of_the_time_alone() {
+        let call = |n: u64| PhoneCall { id: n.to_string(), started_ms: n, ended_ms: Some(n), ..PhoneCall::default() };
+        let base = Journal { recent: (0..RECENT_MAX as u64).map(call).collect(), ..Journal::default() };
+        let mut pair = base.clone();
+        pair.add_time_alone(&base, &Journal { recent: vec![call(99)], ..Journal::default() });
+        assert_eq!(pair.archive(Timestamp(100)), Some([base.recent, vec![call(99)]].concat()));
     }
 
     #[test]

@@ -412,6 +412,10 @@ impl Journal {
     pub fn tidy(&mut self, keep: &dyn Fn(&mut PhoneCall) -> bool) {
         keep_last(&mut self.recent, RECENT_MAX);
         self.recent.retain_mut(keep);
+        self.name_users();
+    }
+
+    fn name_users(&mut self) {
         self.users = self.recent.iter().flat_map(|call| &call.users).cloned().collect();
     }
 
