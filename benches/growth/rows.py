@@ -58,7 +58,7 @@ PAGES_AND_LISTS = """
     directory directory?search=ma directory?search=1000 directory?sort=department contacts contacts?search=ma
     history history?kind=takeover history?like=user100017 history/figures history/customers?span=week
     history/customers.csv?span=week accounts access questions front-desk tokens sign-on log-level rehearsal settings
-    settings/schema settings/versions settings/countries systems services acceptance webhooks
+    settings/schema settings/versions settings/countries systems services acceptance webhooks import-progress
 """
 for path in PAGES_AND_LISTS.split():
     request(f"GET {path}")

@@ -210,6 +210,15 @@ impl Watch {
             Err(broadcast::error::RecvError::Closed) => None,
         }
     }
+
+    /// The next notice, if one is waiting.
+    pub fn try_next(&mut self) -> Option<Watched> {
+        match self.0.try_recv() {
+            Ok(notice) => Some(Watched::Notice(notice)),
+            Err(broadcast::error::TryRecvError::Lagged(missed)) => Some(Watched::Missed(missed)),
+            Err(broadcast::error::TryRecvError::Empty | broadcast::error::TryRecvError::Closed) => None,
+        }
+    }
 }
 
 #[cfg(test)]

@@ -1,6 +1,7 @@
 //! The order of a list, as its reader chooses it.
 
 use std::cmp::Reverse;
+use std::collections::BinaryHeap;
 
 use serde::de::{DeserializeOwned, IntoDeserializer};
 use serde::{Deserialize, Deserializer};
@@ -31,6 +32,22 @@ impl<Column> SortOrder<Column> {
     }
 }
 
+/// The first page of a list: its `max` least entries in order, and the number of all.
+pub fn first_page<T: Ord>(entries: impl Iterator<Item = T>, max: usize) -> (Vec<T>, usize) {
+    let (mut page, mut total) = (BinaryHeap::new(), 0);
+    for entry in entries {
+        total += 1;
+        if page.len() < max {
+            page.push(entry);
+        } else if let Some(mut last) = page.peek_mut()
+            && entry < *last
+        {
+            *last = entry;
+        }
+    }
+    (page.into_sorted_vec(), total)
+}
+
 impl<'de, Column: DeserializeOwned> Deserialize<'de> for SortOrder<Column> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let text = String::deserialize(deserializer)?;
@@ -59,6 +76,12 @@ mod tests {
         let order = |is_descending| Some(SortOrder { column: Column::LastName, is_descending });
         assert_eq!((read("last_name"), read("-last_name")), (order(false), order(true)));
         assert!(["", "-", "--last_name", "first_name"].iter().all(|text| read(text).is_none()));
+    }
+
+    #[test]
+    fn a_page_has_the_least_entries_and_counts_all() {
+        let page = |max| first_page([4, 1, 5, 3, 2].into_iter(), max);
+        assert_eq!([page(0), page(2), page(9)], [(vec![], 5), (vec![1, 2], 5), (vec![1, 2, 3, 4, 5], 5)]);
     }
 
     #[test]

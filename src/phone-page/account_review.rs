@@ -203,8 +203,8 @@ impl PhonePage {
         let person = self.listed_account(user.to_owned()).await;
         let book = self.accounts.load()?;
         let mut local: Vec<&str> = Vec::new();
-        for account in book.accounts() {
-            if book.phone_user(account).map(key) == Some(key(user)) {
+        for account in book.accounts_of(user) {
+            if book.phone_user(account).is_some() {
                 local.push(&account.name);
             }
         }

@@ -137,7 +137,6 @@ impl PhoneChoices {
                 phones.follow_call_backs(),
                 phones.follow_mail_addresses(),
                 phones.follow_queue_members(),
-                phones.follow_states(),
                 phones.end_absences(),
                 phones.follow_readers(self.review_interval),
                 phones.keep_up(self.review_interval)

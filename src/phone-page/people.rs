@@ -3,9 +3,7 @@
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Weak};
-use std::time::Duration;
 
-use lyncpin_cluster::runtime::polls;
 use lyncpin_core::numbers::dial_plan::is_uncertain;
 use lyncpin_core::numbers::number::Source;
 use lyncpin_core::numbers::tel::Tel;
@@ -15,7 +13,6 @@ use lyncpin_core::people::user_index::user_hash;
 use lyncpin_core::people::user_list::Person;
 use lyncpin_core::people::user_profile::{Choice, UserProfile};
 use lyncpin_node::actor::user_profile::key;
-use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_people::accounts::phone_problem::{PhoneError, PhoneErrorCode};
 use lyncpin_people::phone_book::view::{DirectoryEntryView, PhoneState};
 
@@ -28,7 +25,6 @@ const COLLEAGUES_MAX: usize = 100;
 const AT_FRONT_DESK_MAX: usize = 1_000;
 /// Further colleagues, who are listed while their phones ring.
 const FURTHER_MAX: usize = 900;
-const REFRESH_EVERY: Duration = Duration::from_millis(250);
 
 /// The lists of one page.
 #[derive(Default)]
@@ -185,16 +181,6 @@ impl PhonePage {
         ((!is_own).then_some(call.pbx_id), Some(caller))
     }
 
-    pub(super) async fn follow_states(&self) -> ! {
-        loop {
-            let states = self.states.clone();
-            let records = self.node.records.clone();
-            // Err: it has panicked. The former states stay in use.
-            let _ = spawn_blocking(move || states.refresh(&records)).await;
-            polls::pause(REFRESH_EVERY).await;
-        }
-    }
-
     pub(super) async fn add_favourite(&self, attempt: Attempt<'_>, favourite: &str) -> Result<(), PhoneError> {
         let written = WrittenNumber::read(favourite);
         let is_doubtful = |written: &WrittenNumber| {
@@ -220,7 +206,7 @@ impl PhonePage {
             if is_added { Ok(()) } else { Err(PhoneErrorCode::TooManyFavourites.refused()) }
         };
         self.edit_record(attempt.user, &add).await?;
-        self.people.request_review();
+        self.people.note_change();
         Ok(())
     }
 }

@@ -9,7 +9,6 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::FutureExt;
 use lyncpin_cluster::runtime::polls;
 use lyncpin_config::{CallRecords, Config, WatchedPhones};
 use lyncpin_core::people::access::PersonStatus;
@@ -27,6 +26,7 @@ use lyncpin_people::active_directory::DomainAccountStatus;
 use tokio::time::Instant;
 
 use crate::PhonePage;
+use crate::signed_in::changed_people;
 
 const CHECK_EVERY: Duration = Duration::from_millis(500);
 const DAY_MS: u64 = 24 * 3_600_000;
@@ -56,10 +56,10 @@ struct Basis {
 }
 
 impl Basis {
-    fn is_same(&self, other: &Self) -> bool {
-        Arc::ptr_eq(&self.users, &other.users)
-            && self.book.accounts() == other.book.accounts()
-            && self.has_site_token == other.has_site_token
+    /// The keys of the people whom the change since an earlier basis concerns. `None`: all.
+    fn changes_since(&self, former: &Self) -> Option<BTreeSet<String>> {
+        changed_people([&former.users, &self.users], [&former.book, &self.book])
+            .filter(|_| self.has_site_token == former.has_site_token)
     }
 }
 
@@ -74,18 +74,19 @@ impl PhonePage {
         let mut last_reading: Option<(Basis, Instant)> = None;
         loop {
             let mut changed = BTreeSet::new();
-            while let Some(Some(change)) = changes.next().now_or_never() {
+            while let Some(change) = changes.try_next() {
                 match change {
                     Changed::Put(key) | Changed::Deleted(key) => _ = changed.insert(key.to_string()),
                     Changed::All => last_reading = None,
                 }
             }
             let basis = self.basis();
-            let is_current =
-                last_reading.as_ref().is_some_and(|(last, at)| last.is_same(&basis) && at.elapsed() < period);
-            if !is_current {
-                last_reading = Some((basis.clone(), Instant::now()));
-            }
+            let recent = last_reading.take().filter(|(_, at)| at.elapsed() < period);
+            let concerned = recent.and_then(|(former, at)| Some((basis.changes_since(&former)?, at)));
+            let is_current = concerned.is_some();
+            let (concerned, read_at) = concerned.unwrap_or_else(|| (BTreeSet::new(), Instant::now()));
+            changed.extend(concerned);
+            last_reading = Some((basis.clone(), read_at));
             if !is_current || !changed.is_empty() {
                 let Some(page) = self.itself.upgrade() else { return };
                 let changed = is_current.then_some(changed);
@@ -116,7 +117,8 @@ impl PhonePage {
         let published = self.node.call_feed.readers.load_full();
         let has_reader = |key: &str| {
             let user = format!("sip:{}", key.trim_start_matches(PREFIX));
-            basis.has_site_token || self.reads_own_calls(rule, &basis.book, &user)
+            let is_listed = || basis.users.appearances_of(&user).next().is_some();
+            if basis.has_site_token { is_listed() } else { self.reads_own_calls(rule, &basis.book, &user) }
         };
         if let (Some(mut changed), Some(published)) = (changed, &published) {
             changed.retain(|key| has_reader(key) != published.contains(key));

@@ -6,11 +6,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use lyncpin_cluster::runtime::polls;
-use lyncpin_core::people::user_index::Appearance;
+use lyncpin_core::people::user_index::{Appearance, UserIndex};
 use lyncpin_node::actor::user_profile::{PREFIX, key};
 use lyncpin_node::actor::watches::machine::SignedIn;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::store::changes::Changed;
+use lyncpin_people::accounts::account_book::AccountBook;
 use lyncpin_people::registry::machine::AddressRecord;
 use lyncpin_people::registry::records;
 use parking_lot::Mutex;
@@ -28,6 +29,23 @@ pub(super) struct Unreviewed {
     /// The keys of their records. `None`: all people.
     keys: Mutex<Option<BTreeSet<String>>>,
     has_more: Notify,
+}
+
+/// The keys of the people whose entries or accounts have changed, and of those who share their phones. `None`: any person's
+/// may have.
+pub(super) fn changed_people(
+    [former_users, users]: [&UserIndex; 2],
+    [former_book, book]: [&Arc<AccountBook>; 2],
+) -> Option<BTreeSet<String>> {
+    let mut keys = BTreeSet::new();
+    for entry in users.changes_since(former_users)? {
+        keys.insert(key(entry.sip));
+        keys.extend(users.entries_of_device(entry.device, entry.system).map(|sharer| key(sharer.sip)));
+    }
+    if !Arc::ptr_eq(book, former_book) {
+        keys.extend(book.changes_since(former_book).iter().filter_map(|account| account.user.as_deref()).map(key));
+    }
+    Some(keys)
 }
 
 impl PhonePage {
@@ -56,8 +74,9 @@ impl PhonePage {
             }
             let (former_users, former_book) = (users, book);
             (users, book) = present();
-            if !Arc::ptr_eq(&users, &former_users) || book.accounts() != former_book.accounts() {
-                self.person_changed(None);
+            match changed_people([&former_users, &users], [&former_book, &book]) {
+                Some(keys) => keys.iter().for_each(|key| self.person_changed(Some(key))),
+                None => self.person_changed(None),
             }
 
             let mut keys = self.unreviewed.keys.lock().replace(BTreeSet::new());

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use lyncpin_node::store::{Parts, Records};
+use lyncpin_node::store::{Parts, Records, part_of};
 use parking_lot::Mutex;
 use serde::Deserialize;
 
@@ -12,7 +12,7 @@ use super::machine::sync::Sync;
 use super::person::{PREFIX, PersonRecord, address_of};
 
 #[derive(Default)]
-pub struct LyncPresences(Mutex<Parts<PersonRecord, Shown>>);
+pub struct LyncPresences(Mutex<Parts<Shown>>);
 
 /// The members of a person's record that are read.
 #[derive(Deserialize)]
@@ -26,9 +26,9 @@ impl LyncPresences {
     /// the last call.
     pub fn all(&self, records: &Records) -> BTreeMap<Arc<str>, LyncPresence> {
         let mut people = self.0.lock();
-        people.refresh(records, PREFIX);
+        people.refresh(records, PREFIX, |record| part_of::<PersonRecord, Shown>(record).ok());
         let displayed =
-            people.iter().filter_map(|person| Some((address_of(&person.sip)?, person.sync.shown()?.clone())));
+            people.iter().filter_map(|(_, person)| Some((address_of(&person.sip)?, person.sync.shown()?.clone())));
         displayed.collect()
     }
 }

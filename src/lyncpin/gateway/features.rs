@@ -68,7 +68,7 @@ impl Features {
         let accounts = all.add(Accounts::new(context, &users.list));
         let people = all.add(People::new(context, &users, &accounts));
         users.registry.get_or_init(|| people.clone());
-        all.add(LyncAccess::new(context, &people));
+        all.add(LyncAccess::new(context, &people, &users));
         let phone_check = all.add(PhoneCheck::new(context, &users.list));
         all.add(Acceptance::new(context));
         let setup = all.add(Setup::new(context));

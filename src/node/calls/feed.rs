@@ -71,6 +71,8 @@ struct Index {
     phones: BTreeMap<Arc<str>, JournalSummary>,
     /// The journals that name a user, by [`user_hash`].
     users: HashMap<u64, Vec<Arc<str>>>,
+    /// The users who were added since [`CallFeed::take_new_users`]. Bounded by the users who have had calls.
+    new_users: BTreeSet<String>,
 }
 
 /// A journal without its recent calls.
@@ -111,6 +113,11 @@ impl JournalSummary {
 impl Index {
     /// Returns the previous outline. `None`: the journal is deleted.
     fn replace(&mut self, key: &Arc<str>, outline: Option<JournalSummary>) -> JournalSummary {
+        for user in outline.iter().flat_map(JournalSummary::named_users) {
+            if self.keys_of(user_hash(user)).is_empty() {
+                self.new_users.insert(user.clone());
+            }
+        }
         let previous = self.phones.remove(key).unwrap_or_default();
         for user in previous.user_hashes() {
             let mut keys = self.users.remove(&user).unwrap_or_default();
@@ -217,6 +224,15 @@ impl CallFeed {
         let index = self.index.lock();
         let of_open = index.phones.values().flat_map(|phone| &phone.open).flat_map(|open| &open.call.users);
         of_open.chain(index.phones.values().flat_map(|phone| &phone.users)).cloned().collect()
+    }
+
+    pub fn has_user(&self, user: &str) -> bool {
+        !self.index.lock().keys_of(user_hash(user)).is_empty()
+    }
+
+    /// Returns those of [`Self::users`] who were added since the last call.
+    pub fn take_new_users(&self) -> BTreeSet<String> {
+        std::mem::take(&mut self.index.lock().new_users)
     }
 
     pub fn users_count(&self) -> usize {

@@ -1,12 +1,8 @@
 //! One entry of the history, and how entries are selected.
 
 use std::cell::RefCell;
-use std::collections::HashMap;
-use std::hash::BuildHasher;
 
 use lyncpin_core::people::phone_book::Search;
-use memchr::memchr;
-use memchr::memmem::Finder;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -145,33 +141,23 @@ impl Default for Query {
 pub(super) struct Filter {
     pub query: Query,
     /// `None`: the text is an address.
-    names: Option<Search>,
-    people: RefCell<Lookup>,
-    /// Whether a line may fit, by the hash of its [`Self::searched`] members. Bounded by the users in the history.
-    verdicts: RefCell<HashMap<u64, bool>>,
-    /// Find `user`, `user_name`, `by` and `device`.
-    searched: [Finder<'static>; 4],
-    kind_member: Finder<'static>,
-    name_member: Finder<'static>,
+    pub names: Option<Search>,
+    pub people: RefCell<Lookup>,
 }
 
 impl Filter {
     pub fn new(query: Query, people: Lookup) -> Self {
         let may_be_name = !query.like.contains('@');
-        Self {
-            names: may_be_name.then(|| Search::new(&query.like)),
-            people: RefCell::new(people),
-            verdicts: RefCell::default(),
-            searched: [r#""user":""#, r#""user_name":""#, r#""by":""#, r#""device":""#].map(Finder::new),
-            kind_member: Finder::new(r#""kind":""#),
-            name_member: Finder::new(r#""name":""#),
-            query,
-        }
+        Self { names: may_be_name.then(|| Search::new(&query.like)), people: RefCell::new(people), query }
+    }
+
+    pub fn has_kind(&self, kind: Kind) -> bool {
+        self.query.kinds.is_empty() || self.query.kinds.contains(&kind)
     }
 
     pub fn fits(&self, entry: &Entry) -> bool {
-        let Query { like, kinds, since_ms, until_ms, .. } = &self.query;
-        if !(*since_ms..=*until_ms).contains(&entry.at_ms) || !(kinds.is_empty() || kinds.contains(&entry.kind)) {
+        let Query { like, since_ms, until_ms, .. } = &self.query;
+        if !(*since_ms..=*until_ms).contains(&entry.at_ms) || !self.has_kind(entry.kind) {
             return false;
         }
         like.is_empty()
@@ -180,29 +166,6 @@ impl Filter {
             || self.finds_name(&entry.name)
             || (self.finds_person_at(&entry.user)
                 && self.people.borrow_mut().person_of(entry).is_some_and(|person| self.finds_person(&person)))
-    }
-
-    /// False only if the entry in this line of a file cannot fit. This is much faster than decoding the line.
-    pub fn may_fit(&self, line: &[u8]) -> bool {
-        let Query { like, kinds, .. } = &self.query;
-        if !line.starts_with(b"{") {
-            return false;
-        }
-        if !kinds.is_empty() {
-            let kind = member(line, &self.kind_member);
-            if kinds.iter().all(|wanted| *wanted != Kind::Other && wanted.name() != kind) {
-                return false;
-            }
-        }
-        // An escape may end a member early.
-        if like.is_empty() || memchr(b'\\', line).is_some() {
-            return true;
-        }
-        let members @ [user, user_name, by, device] = self.searched.each_ref().map(|key| member(line, key));
-        let mut verdicts = self.verdicts.borrow_mut();
-        let key = verdicts.hasher().hash_one(members);
-        let decide = || self.finds_text([user, by, device]) || self.finds_name(user_name) || self.finds_person_at(user);
-        *verdicts.entry(key).or_insert_with(decide) || self.finds_name(member(line, &self.name_member))
     }
 
     fn finds_text(&self, texts: [&str; 3]) -> bool {
@@ -218,14 +181,7 @@ impl Filter {
     }
 
     /// Whether a person fits who has had this address at any time.
-    fn finds_person_at(&self, user: &str) -> bool {
+    pub fn finds_person_at(&self, user: &str) -> bool {
         self.people.borrow_mut().tenures(user).iter().any(|person| self.finds_person(person))
     }
-}
-
-/// The text of a member in a line without escapes. Empty: the line has no such member.
-fn member<'l>(line: &'l [u8], key: &Finder<'_>) -> &'l str {
-    let Some(at) = key.find(line) else { return "" };
-    let rest = &line[at + key.needle().len()..];
-    str::from_utf8(&rest[..memchr(b'"', rest).unwrap_or(0)]).unwrap_or_default()
 }

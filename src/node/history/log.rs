@@ -2,11 +2,12 @@
 
 use std::fs::{self, DirBuilder, File, OpenOptions};
 use std::io::{self, Read, Seek, SeekFrom, Write};
+use std::ops::Range;
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
 use super::customers::rows_in;
-use super::entry::{Entry, Filter};
+use super::entry::Entry;
 use crate::disk_space::require_space;
 
 const EXTENSION: &str = "jsonl";
@@ -69,8 +70,15 @@ pub(super) fn segments(folder: &Path) -> io::Result<Vec<Segment>> {
 }
 
 pub(super) fn read(segment: &Segment) -> io::Result<Vec<u8>> {
-    let mut text = Vec::with_capacity(segment.bytes.min(FILE_BYTES_MAX) as usize);
-    File::open(&segment.path)?.take(segment.bytes).read_to_end(&mut text)?;
+    read_part(&segment.path, 0..segment.bytes)
+}
+
+/// Fewer bytes if the file ends earlier.
+pub(super) fn read_part(path: &Path, bytes: Range<u64>) -> io::Result<Vec<u8>> {
+    let (mut file, length) = (File::open(path)?, bytes.end - bytes.start);
+    let mut text = Vec::with_capacity(length.min(FILE_BYTES_MAX) as usize);
+    file.seek(SeekFrom::Start(bytes.start))?;
+    file.take(length).read_to_end(&mut text)?;
     Ok(text)
 }
 
@@ -84,34 +92,6 @@ fn lines_backwards(text: &[u8]) -> impl Iterator<Item = &[u8]> {
     let mut end = text.len();
     let starts = memchr::memrchr_iter(b'\n', text).map(|at| at + 1).chain([0]);
     starts.map(move |start| &text[start..std::mem::replace(&mut end, start)])
-}
-
-/// The selected entries of a file, newest first. Only lines that may fit are decoded, which is many times faster for
-/// one user of thousands.
-fn fitting(text: &[u8], filter: &Filter, max: usize) -> Vec<Entry> {
-    let lines = lines_backwards(text).filter(|line| filter.may_fit(line));
-    let found = lines.filter_map(|line| serde_json::from_slice(line).ok());
-    found.filter(|entry| filter.fits(entry)).take(max).collect()
-}
-
-/// Adds the selected entries of these files, newest first, until there are `query.max`. A file that was deleted
-/// meanwhile is left out.
-pub(super) fn select(segments: &[Segment], filter: &Filter, found: &mut Vec<Entry>) -> io::Result<()> {
-    let query = &filter.query;
-    for segment in segments.iter().rev() {
-        if found.len() >= query.max {
-            break;
-        }
-        if segment.last_ms < query.since_ms || segment.first_ms > query.until_ms.saturating_add(LATE_MAX_MS) {
-            continue;
-        }
-        let text = match read(segment) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
-            text => text?,
-        };
-        found.extend(fitting(&text, filter, query.max - found.len()));
-    }
-    Ok(())
 }
 
 /// Deletes files that are too old, and the oldest ones if there is no room for `more` bytes.

@@ -8,6 +8,7 @@ mod commands;
 mod customers;
 mod entry;
 mod figures;
+mod index;
 mod log;
 mod people;
 mod recorder;

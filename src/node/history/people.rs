@@ -1,8 +1,10 @@
 //! Finds the person of an entry. An address can pass to a successor, and a person can get a new name or address.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::ops::Range;
 use std::sync::Arc;
+
+use lyncpin_core::people::phone_book::Search;
 
 use super::entry::Entry;
 use crate::clock::from_wall_ms;
@@ -14,6 +16,9 @@ pub trait People: Send + Sync {
 
     /// The people who have or had this address, except those who have left.
     fn tenures(&self, user: &str) -> Vec<Tenure>;
+
+    /// The hashes of at least those addresses at which a tenure has another address, or a name that this search finds.
+    fn candidates(&self, names: Option<&Search>) -> HashSet<u64>;
 
     /// Whether one person cannot have had both names.
     fn are_different(&self, name: &str, other: &str) -> bool;
@@ -40,6 +45,11 @@ pub(super) struct Lookup {
 impl Lookup {
     pub fn new(people: Option<Arc<dyn People>>) -> Self {
         Self { people, by_user: HashMap::new() }
+    }
+
+    /// See [`People::candidates`].
+    pub fn candidates(&self, names: Option<&Search>) -> HashSet<u64> {
+        self.people.as_ref().map(|people| people.candidates(names)).unwrap_or_default()
     }
 
     pub fn tenures(&mut self, user: &str) -> Arc<[Tenure]> {

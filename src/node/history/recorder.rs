@@ -13,6 +13,7 @@ use serde::Serialize;
 use super::customers::{Customers, Row, rows_in};
 use super::entry::{Entry, Filter, Kind, Query};
 use super::figures::{self, Figures, Point, Slot, Span};
+use super::index::Index;
 use super::log::{self, Limits, Segment};
 use super::people::{Lookup, People};
 use super::restored;
@@ -75,6 +76,8 @@ struct Shared {
     folder: Option<PathBuf>,
     limits: Limits,
     inner: Mutex<Inner>,
+    /// Locked during a search.
+    index: Mutex<Index>,
     /// Wakes the writer for a new entry and for the last write, and then the caller that waits for the last write.
     wake: Condvar,
 }
@@ -140,7 +143,13 @@ impl History {
                 Err(_) => is_unread = true,
             }
         }
-        let shared = Arc::new(Shared { folder, limits, inner: Mutex::new(inner), wake: Condvar::new() });
+        let shared = Arc::new(Shared {
+            folder,
+            limits,
+            inner: Mutex::new(inner),
+            index: Mutex::default(),
+            wake: Condvar::new(),
+        });
         if let Some(folder) = shared.folder.clone() {
             let writer = Writer { shared: shared.clone(), folder, pruned: None, metrics_written_at: None };
             let begun = std::thread::Builder::new().name("history".into()).spawn(move || writer.run(is_unread));
@@ -266,8 +275,9 @@ impl History {
             .filter_map(|line| if let Line::Entry(entry) = &**line { Some(&**entry) } else { None });
         let mut found: Vec<Entry> = entries.filter(|entry| filter.fits(entry)).take(query.max).cloned().collect();
         let Some(folder) = &self.shared.folder else { return Ok(found) };
+        let shared = self.shared.clone();
         let select = move |folder: &Path| {
-            log::select(&segments, &filter, &mut found)?;
+            shared.index.lock().select(&segments, &filter, &mut found)?;
             restored::select(folder, &filter, &mut found).map(|()| found)
         };
         files::attempt(folder, files::BULK_TIMEOUT, select)
@@ -359,8 +369,18 @@ impl Writer {
                 self.shared.wake.notify_all();
                 return;
             }
+            files::watch(&folder, files::BULK_TIMEOUT, || self.update_index());
             let has_failed = self.shared.lock().last_error.is_some();
             self.wait(if has_failed { WRITE_EVERY } else { WRITE_DELAY }, |inner| !inner.is_closed);
+        }
+    }
+
+    /// Reads one file at most, so that new entries do not wait for the old ones.
+    fn update_index(&self) {
+        let segments = self.shared.lock().segments.clone();
+        if let Some(mut index) = self.shared.index.try_lock() {
+            // Err: a search reads that file too, and reports it.
+            let _ = index.follow(&segments);
         }
     }
 

@@ -10,6 +10,7 @@ use std::path::Path;
 use lyncpin_config::write_private;
 
 use super::entry::{Entry, Filter};
+use super::index::Index;
 use super::log::{self, DAY_MS, Limits, Segment};
 
 /// Below the folder of the history.
@@ -49,7 +50,7 @@ pub(super) fn add(history: &Path, mut entries: Vec<Entry>) -> io::Result<()> {
 /// Merges the selected ones into `found`, which is newest first.
 pub(super) fn select(history: &Path, filter: &Filter, found: &mut Vec<Entry>) -> io::Result<()> {
     let mut restored = Vec::new();
-    log::select(&days(history)?, filter, &mut restored)?;
+    Index::default().select(&days(history)?, filter, &mut restored)?;
     if !restored.is_empty() {
         found.append(&mut restored);
         found.sort_by_key(|entry| Reverse(entry.at_ms));

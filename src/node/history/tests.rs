@@ -1,6 +1,10 @@
+use std::collections::HashSet;
 use std::fs;
 use std::path::Path;
 use std::time::Duration;
+
+use lyncpin_core::people::phone_book::Search;
+use lyncpin_core::people::user_index::user_hash;
 
 use super::figures::{Figures, SLOTS, Slot};
 use super::*;
@@ -58,6 +62,23 @@ fn a_user_is_found_in_the_files_in_any_spelling() {
     }
 }
 
+#[test]
+fn a_search_finds_each_entry_once_while_the_files_grow() {
+    let folder = tempfile::tempdir().unwrap();
+    let history = open(folder.path(), |_| {});
+    let of_bob = Query { like: "bob@".into(), ..Query::default() };
+    for round in 1..=3 {
+        for n in 0..1_500 {
+            history.record(of_user(Kind::Session, if n % 500 == 0 { "bob" } else { "alice" }));
+        }
+        assert_eq!(users(&history, &of_bob).len(), 3 * round);
+        while history.is_waiting() {
+            std::thread::sleep(Duration::from_millis(5));
+        }
+        assert_eq!([&of_bob, &Query::default()].map(|query| users(&history, query).len()), [3 * round, 1_500 * round]);
+    }
+}
+
 /// Users with their present names, each with the former users whose entries are theirs.
 struct Listed(&'static [(&'static str, &'static str, &'static [&'static str])]);
 
@@ -75,6 +96,12 @@ impl People for Listed {
             }
         }
         tenures
+    }
+
+    fn candidates(&self, names: Option<&Search>) -> HashSet<u64> {
+        let named = self.0.iter().filter(|(_, name, _)| names.is_some_and(|names| names.finds_name(name)));
+        let users = named.map(|(user, ..)| user).chain(self.0.iter().flat_map(|(.., former)| *former));
+        users.filter_map(|user| user_hash(&format!("{user}@contoso.com"))).collect()
     }
 
     fn are_different(&self, name: &str, other: &str) -> bool {

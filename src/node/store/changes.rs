@@ -29,12 +29,29 @@ impl Changes {
     /// `None`: the store is closed. No change is lost if the future is dropped.
     pub async fn next(&mut self) -> Option<Changed> {
         loop {
-            return Some(match self.notices.next().await? {
-                Watched::Notice(Notice::Put { key, .. }) if key.starts_with(self.prefix) => Changed::Put(key),
-                Watched::Notice(Notice::Deleted { key, .. }) if key.starts_with(self.prefix) => Changed::Deleted(key),
-                Watched::Notice(Notice::Replaced) | Watched::Missed(_) => Changed::All,
-                Watched::Notice(_) => continue,
-            });
+            let watched = self.notices.next().await?;
+            if let Some(changed) = self.change_in(watched) {
+                return Some(changed);
+            }
+        }
+    }
+
+    /// `None`: the reader has all changes that were applied before this call.
+    pub fn try_next(&mut self) -> Option<Changed> {
+        loop {
+            let watched = self.notices.try_next()?;
+            if let Some(changed) = self.change_in(watched) {
+                return Some(changed);
+            }
+        }
+    }
+
+    fn change_in(&self, watched: Watched) -> Option<Changed> {
+        match watched {
+            Watched::Notice(Notice::Put { key, .. }) if key.starts_with(self.prefix) => Some(Changed::Put(key)),
+            Watched::Notice(Notice::Deleted { key, .. }) if key.starts_with(self.prefix) => Some(Changed::Deleted(key)),
+            Watched::Notice(Notice::Replaced) | Watched::Missed(_) => Some(Changed::All),
+            Watched::Notice(_) => None,
         }
     }
 }

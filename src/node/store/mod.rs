@@ -25,7 +25,7 @@ use std::task::{Context, Poll};
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
-pub(crate) use lyncpin_cluster::Body;
+pub use lyncpin_cluster::Body;
 use lyncpin_cluster::compression::{compress, expand};
 use lyncpin_cluster::envelope;
 pub(crate) use lyncpin_cluster::replica::PROPOSAL_MS;

@@ -62,7 +62,7 @@ pub(super) async fn restore(
     is_removed: impl Fn(&str) -> bool,
 ) -> Result<Tally, ApiError> {
     let mut saved = Vec::new();
-    for account in book.accounts() {
+    for account in book.sorted_accounts() {
         saved.push(judge(account, book, people, is_removed(&right_of(account))));
     }
     if saved.len() > BATCH {

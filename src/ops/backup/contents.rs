@@ -219,7 +219,7 @@ impl SavedSite {
             settings,
             nodes: contents.mark.as_ref().map(store_mark::nodes).unwrap_or_default(),
             key_ids: contents.key_ids(),
-            accounts: book.accounts().len(),
+            accounts: book.accounts().count(),
             manual_users: contents.users.len(),
             checksum: checksum.finish().as_ref().to_vec(),
             records,

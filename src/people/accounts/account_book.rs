@@ -2,9 +2,10 @@
 //! holds when two administrators change them on different nodes.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, OnceLock};
 
 use lyncpin_core::people::person_id::{Address, PersonId};
-use lyncpin_core::people::user_index::USERS_MAX;
+use lyncpin_core::people::user_index::{USERS_MAX, user_hash};
 use lyncpin_http::auth::identity::Proof;
 use lyncpin_http::{ApiError, Role};
 use lyncpin_node::store::RecordBody;
@@ -12,6 +13,7 @@ use lyncpin_node::store::kinds::RecordType;
 use serde::{Deserialize, Serialize};
 
 use super::domain_groups::DomainRole;
+use super::records::further_key;
 
 /// The most accounts that may use the admin page. Accounts with the role `user` have the limit of the user list.
 const ACCOUNTS_MAX: usize = 200;
@@ -43,12 +45,28 @@ pub struct AccountBook {
     /// The accounts of the admin page whose person uses the phone page with a company account.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     admin_page_only: BTreeSet<String>,
-    /// Rises with each change of the further records. See [`Self::split`].
+    /// Rises with each change of the further records.
     #[serde(default)]
     pub revision: u64,
     /// The one that has signed in last is last.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub bindings: Vec<AdminBinding>,
+    /// The accounts of the phone page that do not fit into this record, with their people. Each part is a record, by its
+    /// [`further_key`]. A changed book shares the other parts with the former one.
+    #[serde(skip)]
+    further: BTreeMap<Arc<str>, Arc<Self>>,
+    #[serde(skip)]
+    users: UserHashes,
+}
+
+/// The [`user_hash`] of each account of one part, computed when it is first needed.
+#[derive(Clone, Debug, Default, Eq)]
+struct UserHashes(OnceLock<Box<[Option<u64>]>>);
+
+impl PartialEq for UserHashes {
+    fn eq(&self, _: &Self) -> bool {
+        true
+    }
 }
 
 /// The domain account behind an account of single sign-on that has used the admin page. Without it, an account whose
@@ -222,13 +240,87 @@ pub enum AccountRefusal {
 }
 
 impl AccountBook {
-    /// Sorted by name.
-    pub fn accounts(&self) -> &[Account] {
-        &self.accounts
+    /// Those of the admin page are among the first.
+    pub fn accounts(&self) -> impl Iterator<Item = &Account> {
+        self.parts().flat_map(|part| &part.accounts)
+    }
+
+    pub fn sorted_accounts(&self) -> Vec<&Account> {
+        let mut accounts = Vec::from_iter(self.accounts());
+        accounts.sort_by_key(|account| &account.name);
+        accounts
     }
 
     pub fn account(&self, name: &str) -> Option<&Account> {
-        self.accounts.get(self.place_of(name).ok()?)
+        self.part_with(name).map(|(part, at)| &part.accounts[at])
+    }
+
+    /// The accounts that name this address, sorted by name.
+    pub fn accounts_of(&self, address: &str) -> Vec<&Account> {
+        let Some(user) = user_hash(address) else { return Vec::new() };
+        let mut found = Vec::new();
+        for Self { accounts, users, .. } in self.parts() {
+            let users = users.0.get_or_init(|| accounts.iter().map(|one| user_hash(one.user.as_ref()?)).collect());
+            found.extend(accounts.iter().zip(users).filter(|(_, own)| **own == Some(user)).map(|(account, _)| account));
+        }
+        found.sort_by_key(|account| &account.name);
+        found
+    }
+
+    /// The former and the present form of each account that differs from an earlier book, also by its person.
+    pub fn changes_since<'b>(&'b self, former: &'b Self) -> Vec<&'b Account> {
+        let mut changed = Vec::new();
+        for (one, other) in [(former, self), (self, former)] {
+            let further = one.further.iter().filter(|(key, part)| other.further.get(*key) != Some(part));
+            let accounts = one.accounts.iter().chain(further.flat_map(|(_, part)| &part.accounts));
+            let facts =
+                |book: &'b Self, name| (book.account(name), book.person_of(name), book.admin_page_only.get(name));
+            changed.extend(accounts.filter(|account| facts(one, &account.name) != facts(other, &account.name)));
+        }
+        changed
+    }
+
+    fn parts(&self) -> impl Iterator<Item = &Self> {
+        std::iter::once(self).chain(self.further.values().map(Arc::as_ref))
+    }
+
+    /// The part that has this account, and its place there.
+    fn part_with(&self, name: &str) -> Option<(&Self, usize)> {
+        if let Ok(at) = self.place_of(name) {
+            return Some((self, at));
+        }
+        let part = self.further.get(&further_key(name))?;
+        Some((part, part.place_of(name).ok()?))
+    }
+
+    /// The first part, or the further one for this name. Every change of an account passes through here.
+    fn part_mut(&mut self, name: &str, is_first: bool) -> &mut Self {
+        let part = if is_first { self } else { Arc::make_mut(self.further.entry(further_key(name)).or_default()) };
+        part.users = UserHashes::default();
+        part
+    }
+
+    fn part_with_mut(&mut self, name: &str) -> Result<(&mut Self, usize), ApiError> {
+        let (_, at) = self.part_with(name).ok_or_else(|| unknown(name))?;
+        Ok((self.part_mut(name, self.place_of(name).is_ok()), at))
+    }
+
+    fn account_mut(&mut self, name: &str) -> Result<&mut Account, ApiError> {
+        self.part_with_mut(name).map(|(part, at)| &mut part.accounts[at])
+    }
+
+    /// Takes an account out of its part, with its person.
+    fn take(&mut self, name: &str) -> Result<(Account, Option<PersonId>), ApiError> {
+        let (part, at) = self.part_with_mut(name)?;
+        let taken = (part.accounts.remove(at), part.people.remove(name));
+        self.further.retain(|_, part| !part.accounts.is_empty());
+        Ok(taken)
+    }
+
+    fn put(&mut self, account: Account, person: Option<PersonId>) {
+        let part = self.part_mut(&account.name, account.role != Role::User || self.accounts.len() < ACCOUNTS_MAX);
+        part.people.extend(person.map(|person| (account.name.clone(), person)));
+        part.accounts.insert(part.place_of(&account.name).unwrap_or_else(|at| at), account);
     }
 
     /// `None`: the sign-in has its role from the domain or the provider.
@@ -241,20 +333,25 @@ impl AccountBook {
     }
 
     pub fn person_of(&self, name: &str) -> Option<&PersonId> {
-        self.people.get(name)
+        self.part_with(name)?.0.people.get(name)
     }
 
     pub fn name_person(&mut self, name: &str, person: PersonId) {
-        self.people.entry(name.to_owned()).or_insert(person);
+        if let Ok((part, _)) = self.part_with_mut(name) {
+            part.people.entry(name.to_owned()).or_insert(person);
+        }
     }
 
     /// The person of an account has another address, or none after a removal. The account then ends, whatever its role.
     pub fn follow_person(&mut self, name: &str, person: &PersonId, address: Option<&Address>) {
-        let (Ok(at), true) = (self.place_of(name), self.person_of(name) == Some(person)) else { return };
-        match address {
-            Some(address) => self.accounts[at].user = Some(address.sip()),
-            None => self.remove_at(at),
+        if self.person_of(name) != Some(person) {
+            return;
         }
+        // Err: never, an account with a person exists.
+        let _ = match address {
+            Some(address) => self.account_mut(name).map(|account| account.user = Some(address.sip())),
+            None => self.remove(name),
+        };
     }
 
     /// The SIP address at which this account's password opens the phone page.
@@ -264,49 +361,35 @@ impl AccountBook {
 
     /// Ends this account's password for the phone page. An account of the admin page keeps that page, and its person.
     pub fn close_phone_page(&mut self, account: &Account) {
-        match self.place_of(&account.name) {
-            Ok(at) if self.accounts[at] != *account => {}
-            Ok(at) if account.role == Role::User => self.remove_at(at),
-            Ok(_) => self.admin_page_only.extend([account.name.clone()]),
-            Err(_) => {}
+        match account.role {
+            _ if self.account(&account.name) != Some(account) => {}
+            Role::User => _ = self.remove(&account.name),
+            _ => self.admin_page_only.extend([account.name.clone()]),
         }
     }
 
-    /// Moves accounts of the phone page out of this book, which must fit into one record, into further books by their
-    /// `part`. `stored`: the first record before the change. Its accounts stay there.
-    pub fn split<P: Ord>(&mut self, stored: &Self, part: impl Fn(&str) -> P) -> BTreeMap<P, Self> {
-        let must_stay = |account: &Account| account.role != Role::User || stored.account(&account.name).is_some();
-        let mut room = ACCOUNTS_MAX.saturating_sub(self.accounts.iter().filter(|account| must_stay(account)).count());
-        let mut further: BTreeMap<P, Self> = BTreeMap::new();
-        for account in std::mem::take(&mut self.accounts) {
-            if must_stay(&account) || room > 0 {
-                room -= usize::from(!must_stay(&account));
-                self.accounts.push(account);
-            } else {
-                let book = further.entry(part(&account.name)).or_default();
-                book.people.extend(self.people.remove_entry(&account.name));
-                book.accounts.push(account);
-            }
-        }
-        further
+    /// Takes the further parts out of this book, which then fits into one record.
+    pub(super) fn split(&mut self) -> BTreeMap<Arc<str>, Arc<Self>> {
+        std::mem::take(&mut self.further)
     }
 
     /// Undoes [`Self::split`].
-    pub fn join(mut self, further: impl IntoIterator<Item = Self>) -> Self {
-        for book in further {
-            self.accounts.extend(book.accounts);
-            self.people.extend(book.people);
-        }
-        self.accounts.sort_by(|one, other| one.name.cmp(&other.name));
+    pub(super) fn join(mut self, mut further: BTreeMap<Arc<str>, Arc<Self>>) -> Self {
         // A stored name may be in the first record and in a further one.
-        self.accounts.dedup_by(|later, first| later.name == first.name);
-        self
+        for Account { name, .. } in &self.accounts {
+            if let Some(part) = further.get_mut(&further_key(name)).filter(|part| part.place_of(name).is_ok())
+                && let Ok((_, Some(person))) = Arc::make_mut(part).take(name)
+            {
+                self.people.insert(name.clone(), person);
+            }
+        }
+        Self { further, ..self }
     }
 
     fn check_room(&self, role: Role) -> Result<(), ApiError> {
         let of_admin_page = || self.accounts.iter().filter(|account| account.role != Role::User).count();
         match role {
-            Role::User if self.accounts.len() >= USERS_MAX + ACCOUNTS_MAX => {
+            Role::User if self.parts().map(|part| part.accounts.len()).sum::<usize>() >= USERS_MAX + ACCOUNTS_MAX => {
                 Err(ApiError::refused(AccountRefusal::TooManyUsers))
             }
             Role::User => Ok(()),
@@ -321,23 +404,27 @@ impl AccountBook {
     }
 
     pub fn add(&mut self, account: Account) -> Result<(), ApiError> {
-        let Err(at) = self.place_of(&account.name) else {
+        if self.account(&account.name).is_some() {
             return Err(ApiError::refused(AccountRefusal::Exists { name: account.name }));
-        };
+        }
         self.check_room(account.role)?;
-        self.accounts.insert(at, account);
+        self.put(account, None);
         Ok(())
     }
 
     /// Changes role or password. A new password ends the account's sign-ins.
     pub fn change(&mut self, name: &str, role: Option<Role>, password: Option<String>) -> Result<(), ApiError> {
-        if self.account(name).is_some_and(|account| account.role == Role::User) {
-            role.filter(|role| *role != Role::User).map_or(Ok(()), |role| self.check_room(role))?;
+        let former = self.account(name).ok_or_else(|| unknown(name))?.role;
+        match role {
+            Some(role) if former == Role::User && role != Role::User => {
+                self.check_room(role)?;
+                let (account, person) = self.take(name)?;
+                self.put(Account { role, ..account }, person);
+            }
+            _ => self.account_mut(name)?.role = role.unwrap_or(former),
         }
-        let account = self.accounts.iter_mut().find(|account| account.name == name).ok_or_else(|| unknown(name))?;
-        account.role = role.unwrap_or(account.role);
         if let Some(password) = password {
-            account.password = password;
+            self.account_mut(name)?.password = password;
             self.admin_page_only.remove(name);
             self.sign_ins.retain(|sign_in| !sign_in.is_of(name));
         }
@@ -346,9 +433,9 @@ impl AccountBook {
 
     /// `None`: the account controls no phone.
     pub fn change_user(&mut self, name: &str, user: Option<String>) -> Result<(), ApiError> {
-        let account = self.accounts.iter_mut().find(|account| account.name == name).ok_or_else(|| unknown(name))?;
-        account.user = user;
-        self.people.remove(name);
+        let (part, at) = self.part_with_mut(name)?;
+        part.accounts[at].user = user;
+        part.people.remove(name);
         self.admin_page_only.remove(name);
         Ok(())
     }
@@ -356,23 +443,20 @@ impl AccountBook {
     /// Sets the password that its owner has chosen. `checked`: the account whose former password was right. All other
     /// sign-ins of the account end.
     pub fn change_own_password(&mut self, sign_in: &str, checked: &Account, password: String) -> Result<(), ApiError> {
-        let account = self.accounts.iter_mut().find(|account| *account == checked).ok_or_else(changed_meanwhile)?;
-        account.password = password;
+        if self.account(&checked.name) != Some(checked) {
+            return Err(changed_meanwhile());
+        }
+        self.account_mut(&checked.name)?.password = password;
         self.sign_ins.retain(|other| other.id == sign_in || !other.is_of(&checked.name));
         Ok(())
     }
 
     /// Removes an account, and ends its sign-ins.
     pub fn remove(&mut self, name: &str) -> Result<(), ApiError> {
-        self.remove_at(self.place_of(name).map_err(|_| unknown(name))?);
+        self.take(name)?;
+        self.admin_page_only.remove(name);
+        self.sign_ins.retain(|sign_in| !sign_in.is_of(name));
         Ok(())
-    }
-
-    fn remove_at(&mut self, at: usize) {
-        let Account { name, .. } = self.accounts.remove(at);
-        self.people.remove(&name);
-        self.admin_page_only.remove(&name);
-        self.sign_ins.retain(|sign_in| !sign_in.is_of(&name));
     }
 
     /// The sign-in with this id and its present role, if it is still valid.
@@ -657,7 +741,7 @@ mod tests {
             book.add(account.clone()).unwrap();
             book.close_phone_page(account);
         }
-        assert_eq!((book.accounts(), book.phone_user(&operator)), (std::slice::from_ref(&operator), None));
+        assert_eq!((book.sorted_accounts(), book.phone_user(&operator)), (vec![&operator], None));
         book.change("operator", None, Some("new".to_owned())).unwrap();
         assert_eq!(book.phone_user(&operator), Some("sip:grace@contoso.com"), "an administrator has set a password");
     }

@@ -1,21 +1,19 @@
 //! Finds the person and the account that a mail address means, for sign-ins, settings and the API.
-//!
-//! The first search after a change of the user list or of the accounts builds an index. Later ones read neither.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 
 use lyncpin_core::people::person_id::Address;
 use lyncpin_core::people::user_list::ListedUser;
 use lyncpin_http::auth::guesses::Page;
 use lyncpin_http::{Backend, Role};
 use lyncpin_node::runtime::run_blocking;
-use tokio::sync::Mutex;
 
 use super::Accounts;
 use super::account_book::{Account, AccountBook};
 use super::phone_problem::PageRefusal;
-use crate::user_list::{InUse, UserList};
+use crate::identity::Description;
+use crate::user_list::{UserList, source_rows};
 
 /// The part of a person's entry that an account's name has fitted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -24,31 +22,24 @@ pub enum Fit {
     Mail,
 }
 
-/// Indexes of the user list and of the accounts. Each is rebuilt on the first use after its source has changed.
+/// Looks people up in the user list.
 pub struct Names {
     users: Arc<UserList>,
-    listed: Mutex<(Weak<InUse>, ListedNames)>,
-    accounts: Mutex<(Weak<AccountBook>, AccountPlaces)>,
 }
-
-/// The address of each account that has one, with the account's place in its book. Sorted.
-type AccountPlaces = Vec<(Address, usize)>;
 
 impl Names {
     pub fn new(users: Arc<UserList>) -> Self {
-        Self { users, listed: Mutex::default(), accounts: Mutex::default() }
+        Self { users }
     }
 
-    /// See [`ListedNames::person`].
-    pub async fn person(&self, names: (&str, Option<&str>), is_address: bool) -> Result<(Address, Fit), PageRefusal> {
-        let (indexed, listed) = &mut *self.listed.lock().await;
-        let in_use = Arc::downgrade(&self.users.in_use());
-        if !indexed.ptr_eq(&in_use) {
-            let users = self.users.clone();
-            *listed = run_blocking(move || ListedNames::new(users.entries().map(|entry| entry.user))).await;
-            *indexed = in_use;
-        }
-        listed.person(names, is_address)
+    /// See [`person_among`].
+    pub async fn person(
+        &self,
+        (name, mail): (&str, Option<&str>),
+        is_address: bool,
+    ) -> Result<(Address, Fit), PageRefusal> {
+        let (users, wanted) = (self.users.clone(), name.to_owned());
+        person_among(run_blocking(move || named(&users, &wanted)).await, (name, mail), is_address)
     }
 
     /// The person whom a name in a setting or a request means: the one with this SIP address, or else the only one with
@@ -77,44 +68,31 @@ impl Names {
         Some(name.trim().to_lowercase())
     }
 
-    /// The accounts of the gateway that name this address.
-    pub async fn accounts_at(&self, book: &Arc<AccountBook>, address: &Address) -> Vec<Account> {
-        let (indexed, places) = &mut *self.accounts.lock().await;
-        if !indexed.ptr_eq(&Arc::downgrade(book)) {
-            let read = book.clone();
-            *places = run_blocking(move || account_places(&read)).await;
-            *indexed = Arc::downgrade(book);
-        }
-        let own = equal_range(places, address.as_str(), |(address, _)| address.as_str());
-        own.iter().map(|(_, at)| book.accounts()[*at].clone()).collect()
-    }
-
     /// The account of the gateway whose person has the typed mail address. Of several, it is the only one for this page.
     pub async fn account(&self, book: &Arc<AccountBook>, typed: &str, page: Page) -> Option<Account> {
-        if !typed.contains('@') || book.accounts().iter().all(|account| account.user.is_none()) {
+        if !typed.contains('@') || book.accounts().all(|account| account.user.is_none()) {
             return None;
         }
         let (listed, _) = self.person((&typed.trim().to_lowercase(), None), false).await.ok()?;
-        let mut own = self.accounts_at(book, &listed).await;
+        let mut own = book.accounts_of(listed.as_str());
         match page {
             Page::Admin => own.retain(|account| account.role != Role::User),
             Page::Phone if own.len() > 1 => own.retain(|account| account.role == Role::User),
             Page::Phone => own.retain(|account| book.phone_user(account).is_some()),
         }
-        if own.len() == 1 { own.pop() } else { None }
+        if own.len() == 1 { own.pop().cloned() } else { None }
     }
 }
 
 impl Accounts {
-    /// The SIP address of the only person with this mail address, unless it is a SIP address itself. It reads the whole
-    /// list, so call it on a thread that may block.
+    /// The SIP address of the only person with this mail address, unless it is a SIP address itself. Call it on a thread
+    /// that may block.
     pub fn sip_of_mail(&self, text: &str) -> Option<String> {
         if !text.contains('@') {
             return None;
         }
         let mail = self.names.as_mail(text)?;
-        let listed = ListedNames::new(self.users.entries().map(|entry| entry.user));
-        Some(listed.person((&mail, None), false).ok()?.0.sip())
+        Some(person_among(named(&self.users, &mail), (&mail, None), false).ok()?.0.sip())
     }
 }
 
@@ -124,66 +102,42 @@ pub async fn to_sip(node: &dyn Backend, text: &str) -> String {
     accounts.names.to_sip(text).await
 }
 
-fn account_places(book: &AccountBook) -> AccountPlaces {
-    let mut places = AccountPlaces::new();
-    for (at, account) in book.accounts().iter().enumerate() {
-        if let Some(user) = &account.user {
-            places.push((Address::of(user), at));
+/// At least the entries that have this name as their address or mail address.
+fn named(users: &UserList, name: &str) -> Vec<ListedUser> {
+    let facts =
+        Description { address: Some(Address::of(name)), mails: vec![name.to_owned()], ..Description::default() };
+    source_rows::resembling(users, &facts).into_iter().map(|row| row.user).collect()
+}
+
+/// The one person whom the `name` of an account means. `mail`: the account's mail address, which may be unverified.
+///
+/// A log-on name or a mail address may be a colleague's SIP address. So it fits the address of a person with another
+/// mail address only if the administrator has chosen the claim (`is_address`), or if the account has that one, too.
+fn person_among(
+    entries: Vec<ListedUser>,
+    (name, mail): (&str, Option<&str>),
+    is_address: bool,
+) -> Result<(Address, Fit), PageRefusal> {
+    let mut fitting = BTreeMap::new();
+    let mut is_doubtful = false;
+    for ListedUser { appearance, person, .. } in entries {
+        let (address, own_mail) = (Address::of(&appearance.sip), person.mail.trim().to_lowercase());
+        let fit = match name {
+            _ if !own_mail.is_empty() && own_mail == name => Fit::Mail,
+            _ if address.as_str() == name => Fit::Address,
+            _ => continue,
+        };
+        let agrees = own_mail.is_empty() || own_mail == mail.unwrap_or(name);
+        if !agrees && !(is_address && fit == Fit::Address) {
+            is_doubtful = true;
+        } else if fitting.get(&address) != Some(&Fit::Mail) {
+            fitting.insert(address, fit);
         }
     }
-    places.sort_unstable();
-    places
-}
-
-/// The items of `sorted` whose key is `wanted`.
-fn equal_range<'a, T>(sorted: &'a [T], wanted: &str, key: impl Fn(&'a T) -> &'a str) -> &'a [T] {
-    // Neither search ever finds an equal item, so each returns the edge of the range.
-    let edge = |if_equal| sorted.binary_search_by(|one| key(one).cmp(wanted).then(if_equal)).unwrap_or_else(|at| at);
-    &sorted[edge(std::cmp::Ordering::Greater)..edge(std::cmp::Ordering::Less)]
-}
-
-/// The listed people, with an index by mail address.
-#[derive(Default)]
-struct ListedNames {
-    /// The address and the mail address of each entry. Sorted.
-    rows: Vec<(Address, String)>,
-    /// Places in `rows`, in order of mail addresses.
-    by_mail: Vec<usize>,
-}
-
-impl ListedNames {
-    fn new(list: impl Iterator<Item = ListedUser>) -> Self {
-        let mut rows: Vec<(Address, String)> =
-            list.map(|user| (Address::of(&user.appearance.sip), user.person.mail.trim().to_lowercase())).collect();
-        rows.sort_unstable();
-        let mut by_mail: Vec<usize> = (0..rows.len()).filter(|at| !rows[*at].1.is_empty()).collect();
-        by_mail.sort_unstable_by_key(|at| &rows[*at].1);
-        Self { rows, by_mail }
-    }
-
-    /// The one person whom the `name` of an account means. `mail`: the account's mail address, which may be unverified.
-    ///
-    /// A log-on name or a mail address may be a colleague's SIP address. So it fits the address of a person with another
-    /// mail address only if the administrator has chosen the claim (`is_address`), or if the account has that one, too.
-    fn person(&self, (name, mail): (&str, Option<&str>), is_address: bool) -> Result<(Address, Fit), PageRefusal> {
-        let with_mail = equal_range(&self.by_mail, name, |at| &self.rows[*at].1).iter().map(|at| &self.rows[*at]);
-        let with_address = equal_range(&self.rows, name, |(address, _)| address.as_str());
-        let mut fitting = BTreeMap::new();
-        let mut is_doubtful = false;
-        for (address, own_mail) in with_mail.chain(with_address) {
-            let fit = if own_mail == name { Fit::Mail } else { Fit::Address };
-            let agrees = own_mail.is_empty() || own_mail == mail.unwrap_or(name);
-            if agrees || (is_address && fit == Fit::Address) {
-                fitting.entry(address.clone()).or_insert(fit);
-            } else {
-                is_doubtful = true;
-            }
-        }
-        match fitting.pop_first() {
-            Some(one) if fitting.is_empty() => Ok(one),
-            None if !is_doubtful => Err(PageRefusal::NoPhone),
-            _ => Err(PageRefusal::NotCertain),
-        }
+    match fitting.pop_first() {
+        Some(one) if fitting.is_empty() => Ok(one),
+        None if !is_doubtful => Err(PageRefusal::NoPhone),
+        _ => Err(PageRefusal::NotCertain),
     }
 }
 
@@ -214,7 +168,7 @@ mod tests {
             (("anna@x", Some("adam@x")), false, Err(PageRefusal::NotCertain)),
             (("f@x", None), true, Err(PageRefusal::NoPhone)),
         ] {
-            let found = ListedNames::new(list.into_iter().map(listed)).person(account, is_address);
+            let found = person_among(list.map(listed).into(), account, is_address);
             assert_eq!(found.map(|(address, _)| address), expected.map(Address::of), "{account:?} {is_address}");
         }
     }

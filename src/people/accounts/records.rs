@@ -5,10 +5,9 @@ use std::sync::Arc;
 
 use lyncpin_http::{ApiError, Backend, Refusal};
 use lyncpin_node::clock::now_ms;
-use lyncpin_node::store::changes::Contents;
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_node::store::site::{Edit, EditError};
-use lyncpin_node::store::{Record, Records, Unreadable, part_of};
+use lyncpin_node::store::{Body, Record, Records, Unreadable, part_of};
 use lyncpin_protocol::sip::transaction::fingerprint;
 use parking_lot::Mutex;
 
@@ -35,7 +34,7 @@ pub struct SiteAccounts {
 #[derive(Default)]
 struct Decoded {
     book: Arc<AccountBook>,
-    contents: Contents,
+    parts: Parts,
     /// The version of the first record. Every change writes that record.
     version: u64,
 }
@@ -83,28 +82,44 @@ pub fn further_key(name: &str) -> Arc<str> {
 }
 
 /// The records of the accounts, by key.
-pub struct Parts(BTreeMap<Arc<str>, AccountBook>);
+#[derive(Clone, Default, PartialEq)]
+pub struct Parts(BTreeMap<Arc<str>, (Body, Arc<AccountBook>)>);
 
 impl Parts {
     pub fn read(records: &[Record]) -> Result<Self, Unreadable> {
-        let decode = |record: &Record| Ok((record.key.clone(), part_of::<AccountBook, AccountBook>(record)?));
+        Self::default().after(records)
+    }
+
+    /// Decodes only the records that differ from these parts.
+    fn after(&self, records: &[Record]) -> Result<Self, Unreadable> {
+        let decode = |record: &Record| {
+            let book = match self.0.get(&record.key) {
+                Some((body, book)) if *body == record.body => book.clone(),
+                _ => Arc::new(part_of::<AccountBook, AccountBook>(record)?),
+            };
+            Ok((record.key.clone(), (record.body.clone(), book)))
+        };
         records.iter().map(decode).collect::<Result<_, _>>().map(Self)
     }
 
+    fn get(&self, key: &str) -> Option<&Arc<AccountBook>> {
+        self.0.get(key).map(|(_, book)| book)
+    }
+
     pub fn joined(&self) -> AccountBook {
-        let mut books = self.0.values().cloned();
-        books.next().unwrap_or_default().join(books)
+        let mut further = BTreeMap::from_iter(self.0.iter().map(|(key, (_, book))| (key.clone(), book.clone())));
+        Arc::unwrap_or_clone(further.remove(KEY).unwrap_or_default()).join(further)
     }
 
     /// The records that must change to store this book. An empty one is removed.
-    fn changes(&self, mut book: AccountBook) -> BTreeMap<Arc<str>, AccountBook> {
-        let mut next = book.split(self.0.get(KEY).unwrap_or(&AccountBook::default()), further_key);
+    pub fn changes(&self, mut book: AccountBook) -> BTreeMap<Arc<str>, Arc<AccountBook>> {
+        let mut next = book.split();
         for key in self.0.keys().filter(|key| ***key != *KEY) {
             next.entry(key.clone()).or_default();
         }
-        next.retain(|key, book| self.0.get(key) != Some(book));
+        next.retain(|key, book| self.get(key) != Some(book));
         book.revision += u64::from(!next.is_empty());
-        next.insert(KEY.into(), book);
+        next.insert(KEY.into(), book.into());
         next
     }
 }
@@ -115,7 +130,8 @@ struct Outdated;
 
 impl SiteAccounts {
     fn parts(&self) -> Result<Parts, ApiError> {
-        Parts::read(&self.records.store().scan(KEY)).map_err(ApiError::failed)
+        self.load()?;
+        Ok(self.decoded.lock().parts.clone())
     }
 
     /// Err: this machine has no accounts, or cannot read them yet.
@@ -128,15 +144,14 @@ impl SiteAccounts {
         let version = self.records.store().read(KEY).map_or(0, |record| record.version);
         let mut decoded = self.decoded.lock();
         if decoded.version != version {
-            let records = self.records.store().scan(KEY);
-            let contents = Contents::of(&records);
-            // A new book makes the person registry read the whole user list.
-            if contents != decoded.contents {
-                let mut book = Parts::read(&records).map_err(ApiError::failed)?.joined();
+            let parts = decoded.parts.after(&self.records.store().scan(KEY)).map_err(ApiError::failed)?;
+            // A takeover changes the version too.
+            if parts != decoded.parts {
+                let mut book = parts.joined();
                 book.follow_terms(self.terms.as_deref());
                 decoded.book = Arc::new(book);
             }
-            decoded.contents = contents;
+            decoded.parts = parts;
             decoded.version = version;
         }
         Ok(decoded.book.clone())
@@ -153,18 +168,19 @@ impl SiteAccounts {
             let before = parts.joined();
             let mut book = before.clone();
             change(&mut book)?;
-            if self.is_sign_ins_only && book.accounts() != before.accounts() {
+            let changed = book.changes_since(&before);
+            if self.is_sign_ins_only && changed.iter().any(|one| book.account(&one.name) != before.account(&one.name)) {
                 return Err(ApiError::failed(AccountRefusal::ServesAlone));
             }
             // A removal is noted before it is made, so that no restore undoes it.
-            let gone = before.accounts().iter().filter(|account| book.account(&account.name).is_none());
+            let gone = changed.into_iter().filter(|account| book.account(&account.name).is_none());
             let removed: Vec<String> = gone.map(right_of).collect();
             self.records.note_removed(&removed, now_ms()).await.map_err(|error| failed(error.into()))?;
             let next = parts.changes(book);
             let decide = |key: &str, stored: Option<&AccountBook>| match &next[key] {
-                _ if stored != parts.0.get(key) => Err(Outdated),
-                book if key != KEY && book.accounts().is_empty() => Ok(Edit::Remove),
-                book => Ok(Edit::Put(book.clone())),
+                _ if stored != parts.get(key).map(Arc::as_ref) => Err(Outdated),
+                book if key != KEY && book.accounts().next().is_none() => Ok(Edit::Remove),
+                book => Ok(Edit::Put(AccountBook::clone(book))),
             };
             match self.records.edit_all(&Vec::from_iter(next.keys().cloned()), decide).await {
                 Err(EditError::Rejected(Outdated)) => {}
@@ -201,7 +217,7 @@ mod tests {
             site.change(move |book| book.add(account(format!("user{n}")))).await.unwrap();
         }
         assert_eq!(one.load().unwrap(), other.load().unwrap());
-        assert_eq!(one.load().unwrap().accounts().len(), 4);
+        assert_eq!(one.load().unwrap().accounts().count(), 4);
         let refused = one.change(|book| book.remove("nobody")).await;
         assert!(matches!(refused, Err(ApiError::Refused(_))), "{refused:?}");
     }
@@ -224,14 +240,30 @@ mod tests {
         let other = SiteAccounts::new(Records::join(store, "node2").await.unwrap());
         let user = |n| Account { role: Role::User, ..account(format!("user{n:04}")) };
         one.change(move |book| (0..5_000).try_for_each(|n| book.add(user(n)))).await.unwrap();
-        assert_eq!(other.load().unwrap().accounts().len(), 5_000);
+        assert_eq!(other.load().unwrap().accounts().count(), 5_000);
         other.change(|book| book.remove("user4998")).await.unwrap();
         other.change(|book| book.change("user4999", Some(Role::Viewer), None)).await.unwrap();
         let all = one.load().unwrap();
-        assert_eq!((all.accounts().len(), all.account("user4998")), (4_999, None));
+        assert_eq!((all.accounts().count(), all.account("user4998")), (4_999, None));
         // The accounts of the admin page are all in this record.
         let first = one.records.load::<AccountBook>(KEY).unwrap().unwrap().value;
-        assert_eq!((first.accounts().len(), first.account("user4999")), (201, all.account("user4999")));
+        assert_eq!((first.accounts().count(), first.account("user4999")), (201, all.account("user4999")));
+    }
+
+    #[test]
+    fn a_change_of_one_account_concerns_only_its_record() {
+        let user = |n| Account { role: Role::User, user: Some(format!("sip:u{n}@x.test")), ..account(format!("u{n}")) };
+        let mut before = AccountBook::default();
+        (0..1_000).try_for_each(|n| before.add(user(n))).unwrap();
+        assert_eq!(before.accounts_of("U999@x.test"), [&user(999)]);
+
+        let mut book = before.clone();
+        book.change_user("u999", user(7).user).unwrap();
+        let moved = Account { user: user(7).user, ..user(999) };
+        assert_eq!(book.changes_since(&before), [&user(999), &moved]);
+        assert_eq!((book.accounts_of("u7@x.test"), book.accounts_of("u999@x.test")), (vec![&user(7), &moved], vec![]));
+        let (former, present) = (before.split(), book.split());
+        assert_eq!(present.iter().filter(|(key, part)| !Arc::ptr_eq(part, &former[*key])).count(), 1);
     }
 
     #[tokio::test]
@@ -245,7 +277,7 @@ mod tests {
             }
         }
         for n in 0..10_000 {
-            let account = book.accounts()[n % book.accounts().len()].clone();
+            let account = book.accounts().nth(n % 200).unwrap().clone();
             let sign_in = SignIn::new(format!("{n:x>43}"), account.name.clone(), 1_700_000_000_000);
             book.begin_sign_in(sign_in, &account).unwrap();
         }

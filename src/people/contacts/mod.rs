@@ -6,6 +6,7 @@ mod export;
 pub(crate) mod file;
 mod import;
 pub(crate) mod routes;
+pub(crate) mod search;
 #[cfg(test)]
 mod tests;
 
@@ -83,22 +84,18 @@ enum Scope {
 
 impl Scope {
     /// Returns at least these contacts.
-    fn read(&self, list: &UserList, plan: &DialPlan) -> Vec<ListedContact> {
-        let beside = |id: &str| {
-            let record = list.records().store().read(&bucket_of(MANUAL_CONTACTS, id));
-            record.as_ref().map(contacts_in).unwrap_or_default()
-        };
+    fn read(&self, list: &UserList) -> Vec<ListedContact> {
         match self {
-            Self::One(id) => beside(id),
+            Self::One(id) => {
+                let record = list.records().store().read(&bucket_of(MANUAL_CONTACTS, id));
+                record.as_ref().map(contacts_in).unwrap_or_default()
+            }
             Self::New(contact)
-                if let Some((book, count)) = list.phone_book_with_all_entered(plan)
-                    && count < CONTACTS_MAX
-                    && !book.has_key_of(&translated(contact.clone(), plan))
-                    && !book.has_key_of(&Contact { numbers: uris(contact, plan), ..Contact::default() })
-                    && let id = first_id(contact)
-                    && beside(&id).iter().all(|other| other.id != id) =>
+                if let index = list.entered_contacts()
+                    && index.count() < CONTACTS_MAX
+                    && !index.has_id(&first_id(contact)) =>
             {
-                Vec::new()
+                index.named(&contact.person.name)
             }
             Self::New(_) | Self::All => list.listed_contacts(MANUAL_CONTACTS).collect(),
         }
@@ -138,10 +135,10 @@ impl Users {
         let records = target.records();
         records.store().catch_up().await.map_err(ApiError::failed)?;
 
-        let list = target.clone();
+        let (list, is_import) = (target.clone(), matches!(scope, Scope::All));
         let plan = self.dial_plan();
         let deciding = run_blocking(move || {
-            let mut changes = ContactChanges::new(scope.read(&list, &plan).into_iter(), plan);
+            let mut changes = ContactChanges::new(scope.read(&list).into_iter(), plan);
             decide(&mut changes).map(|result| (result, changes.changed, changes.shown))
         });
         let (result, changed, shown) = deciding.await.map_err(ApiError::refused)?;
@@ -152,6 +149,9 @@ impl Users {
         let mut by_key: BTreeMap<Arc<str>, BTreeMap<String, Option<ListedContact>>> = BTreeMap::new();
         for (id, next) in changed {
             by_key.entry(bucket_of(MANUAL_CONTACTS, &id).into()).or_default().insert(id, next);
+        }
+        if is_import {
+            target.progress.begin_storing(by_key.len());
         }
         let is_outdated = AtomicBool::new(false);
         let apply = |key: &str, stored: Option<&ContactBucket>| {

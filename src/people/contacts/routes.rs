@@ -78,7 +78,10 @@ struct Parameters {
 )]
 async fn list(State(state): Shared, Query(Parameters { search, limit }): Query<Parameters>) -> Response {
     let max = limit.unwrap_or(LISTED_USUAL).min(LISTED_MAX);
-    let find = move |users: &Users| ContactsView::find(users.list.listed_contacts(MANUAL_CONTACTS), &search, max);
+    let find = move |users: &Users| {
+        let (found, total) = users.list.entered_contacts().find(&search, max);
+        ContactsView { total, ..ContactsView::of(found) }
+    };
     read(&state, move |users| Json(find(users)).into_response()).await
 }
 
@@ -122,7 +125,7 @@ async fn export_workbook(State(state): Shared) -> Response {
 }
 
 fn all(users: &Users) -> ContactsView {
-    ContactsView::find(users.list.listed_contacts(MANUAL_CONTACTS), "", usize::MAX)
+    ContactsView::of(users.list.listed_contacts(MANUAL_CONTACTS).collect())
 }
 
 /// Add a contact.
@@ -204,8 +207,10 @@ async fn import(
     Query(mut terms): Query<ImportTerms>,
     request: Request,
 ) -> Result<Json<ImportView>, ErrorResponse> {
-    let config = state.backend().feature::<Users>()?.config.clone();
+    let users = state.backend().feature::<Users>()?;
+    let config = users.config.clone();
     let (bytes, permit) = imports.receive(request, &config.users).await?;
+    let running = users.list.progress.begin();
     let upload = Upload::from_file(String::new(), bytes, terms.sheet.clone(), &config.users).await;
     let Upload { bytes, sheets, notes, .. } = upload?;
     terms.encoding = terms.encoding.filter(|_| sheets.is_empty());
@@ -214,8 +219,9 @@ async fn import(
         return Err(error_response(StatusCode::CONFLICT, reason).into());
     }
     // The turn goes with the file: if the client leaves, the next import still waits until this memory is free.
-    let (view, _) =
+    let (view, _permit) =
         change(&state, Scope::All, move |contacts| Ok((contacts.import(bytes, &terms, &config)?, permit))).await?;
+    drop(running);
     Ok(Json(ImportView { sheets, workbook: notes, ..view }))
 }
 
@@ -282,42 +288,12 @@ impl ContactFields {
     }
 }
 
-/// The digits of a text, without leading zeros.
-fn significant_digits(text: &str) -> String {
-    text.replace(|c: char| !c.is_ascii_digit(), "").trim_start_matches('0').to_owned()
-}
-
-/// Whether the texts of a contact contain each of these words, which have the form of [`sort_key`].
-fn has_words(contact: &Contact, words: &str) -> bool {
-    let text = sort_key(&contact.person.texts().join(" ")).unwrap_or_default();
-    words.split_whitespace().all(|word| text.contains(word))
-}
-
-fn has_digits(contact: &Contact, digits: &str) -> bool {
-    contact.numbers.iter().any(|number| significant_digits(number).contains(digits))
-}
-
 impl ContactsView {
-    /// The contacts that have this id, each of these words, or these digits in a number.
-    pub(super) fn find(all: impl Iterator<Item = ListedContact>, search: &str, max: usize) -> Self {
-        let words = sort_key(search).unwrap_or_default();
-        let digits = significant_digits(search);
-        let is_number = !digits.is_empty() && !search.contains(char::is_alphabetic);
-        let mut found = Vec::new();
-        for listed in all {
-            let is_match = words.is_empty()
-                || listed.id == search
-                || has_words(&listed.contact, &words)
-                || (is_number && has_digits(&listed.contact, &digits));
-            if is_match {
-                found.push(listed);
-            }
-        }
+    pub(super) fn of(mut found: Vec<ListedContact>) -> Self {
         found.sort_by_cached_key(|listed| sort_key(&listed.contact.person.name));
-
         let total = found.len();
         let mut contacts = Vec::new();
-        for ListedContact { id, contact, .. } in found.into_iter().take(max) {
+        for ListedContact { id, contact, .. } in found {
             let version = version_of([&contact]);
             let Contact { person, numbers, .. } = contact;
             let Person { name, department: company, title, mail, .. } = person;

@@ -128,7 +128,7 @@ fn an_export_has_no_number_that_a_spreadsheet_changes() {
     ] {
         let mut site = Site::new(country, None);
         site.import(&card("", "Ute", number));
-        let table = ContactsView::find(site.stored.iter().cloned(), "", 1).csv(&site.plan);
+        let table = ContactsView::of(site.stored.clone()).csv(&site.plan);
         assert!(table.contains(&format!("\"{exported}\"")), "{table}");
         assert_eq!(site.import_with(&table, json!({"replace": true})).unchanged, 1, "{number}");
     }
@@ -138,7 +138,7 @@ fn an_export_has_no_number_that_a_spreadsheet_changes() {
 fn names_survive_an_export_that_is_saved_without_quotes() {
     let mut site = Site::in_frankfurt();
     site.import("name,phone\n\"#1 Pizza\",069 5551\n007,069 5552\n\"Ute\nEins\",069 5553");
-    let table = ContactsView::find(site.stored.iter().cloned(), "", 3).csv(&site.plan).replace('"', "");
+    let table = ContactsView::of(site.stored.clone()).csv(&site.plan).replace('"', "");
     assert!(table.contains("'007,"), "{table}");
     assert_eq!(site.import_with(&table, json!({"replace": true})).unchanged, 3);
 }

@@ -17,7 +17,7 @@ use crate::files::{is_generated, is_no_name};
 /// Names, mail addresses or phones in one description.
 const FACTS_MAX: usize = 32;
 /// A fact that more people share, such as a team's mail address, leads to none of them.
-const SHARING_MAX: usize = 64;
+pub(crate) const SHARING_MAX: usize = 64;
 /// A shorter name with one other letter is another name, such as Tim and Tom.
 const MISSPELT_LETTERS_MIN: usize = 4;
 
@@ -268,7 +268,7 @@ impl Description {
         self.address.iter().map(Address::as_str).chain(self.mails.iter().map(String::as_str))
     }
 
-    fn hashes(&self) -> impl Iterator<Item = u64> {
+    pub(crate) fn hashes(&self) -> impl Iterator<Item = u64> {
         self.names.iter().map(|name| name_hash(name)).chain(self.key_hashes()).chain(self.phone_hashes())
     }
 }

@@ -19,6 +19,7 @@ use lyncpin_http::{ApiError, Done};
 
 pub use self::comparison::{Comparison, Extent, InheritedData, MatchResult, Person, Rows, WithoutRow, compare};
 pub use self::conflict::{Answer, AnswerError, Answers, IdentityConflict, Kind, WaitingRows};
+pub(crate) use self::description::SHARING_MAX;
 pub use self::description::{Description, Key, Resemblances};
 pub use self::misplaced::remove_misplaced_ids;
 pub(crate) use self::name_words::are_readings_of_one_name;

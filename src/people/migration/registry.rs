@@ -19,6 +19,7 @@ use crate::registry::machine::{AddressRecord, State};
 use crate::registry::moves::{Draft, address_of};
 use crate::registry::records::{PREFIX, PersonRegistry, key};
 use crate::registry::review::{AddressRecords, Outdated, commits};
+use crate::registry::scope::Scope;
 
 pub(super) const ADDRESS: u8 = AddressRecord::KIND;
 const ANSWERED: u8 = RecordType::Answered as u8;
@@ -223,7 +224,8 @@ impl People {
         let finding = run_blocking(move || (Conversion::find(&registry, now_ms), old_answers(&registry.0)));
         let (conversion, answers) = finding.await;
 
-        self.name_people_in_records(&conversion.before, &conversion.next).await?;
+        let all = Arc::new(Scope::all(&self.list, &self.registry));
+        self.name_people_in_records(&all, &conversion.before, &conversion.next).await?;
         for addresses in commits(conversion.next.keys().cloned(), conversion.linked.clone()) {
             let by_key = BTreeMap::from_iter(addresses.into_iter().map(|address| (key(&address), address)));
             let decide = |key: &str, stored: Option<&Raw<ADDRESS>>| conversion.decide(&by_key[key], stored);

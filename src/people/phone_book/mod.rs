@@ -1,17 +1,20 @@
 //! The phone book, made from the users, the contacts and the names at phone systems when it is needed.
 
+mod former_names;
+pub(crate) mod phone_names;
 pub mod phone_states;
 pub(crate) mod routes;
 pub mod view;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Instant;
 
 use arc_swap::ArcSwap;
 use lyncpin_core::numbers::dial_plan::DialPlan;
-use lyncpin_core::people::phone_book::{Contact, NamedPhone, NamesOfUsers, PhoneBook, contact_uri, find_users};
-use lyncpin_core::people::user_index::{USERS_MAX, UserIndex};
+use lyncpin_core::people::phone_book::{Contact, NamesOfUsers, PhoneBook, contact_uri};
+use lyncpin_core::people::user_index::{USERS_MAX, UserIndex, device_hashes};
+use lyncpin_core::people::user_list::ListedUser;
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_node::store::changes::Contents;
@@ -21,11 +24,12 @@ use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tokio::sync::Notify;
 
+use self::former_names::FormerNames;
 use crate::contacts::translated;
 use crate::user_list::builder::{Basis, log_unreadable};
-use crate::user_list::list::FormerNames;
+use crate::user_list::index::user_in;
 use crate::user_list::records::{CONTACTS, CONTACTS_FILE, bucket_of};
-use crate::user_list::{ListedEntry, UserList, UserRefused};
+use crate::user_list::{InUse, UserList, UserRefused};
 
 /// After it was made, the pause before the next time is this many times as long.
 const DELAY_FACTOR: u32 = 10;
@@ -42,18 +46,22 @@ pub(super) struct BookSlot {
     changed: Notify,
 }
 
-/// The basis of a phone book: the state of the users, of the contacts that are read from a source, and of the phones' names.
-type BookBasis = (Basis, Contents, u64);
-
+/// A phone book, with the state of each source from which it was made.
 #[derive(Default)]
 struct Made {
-    basis: BookBasis,
+    users: Basis,
+    /// `None`: the book may have later rows than that list, so it cannot be patched.
+    user_index: Option<Arc<UserIndex>>,
+    /// The contacts that are read from a source, and the number of changes of the phones' names.
+    others: (Contents, u64),
     /// The records of the entered contacts, in order of keys.
     entered: Vec<Record>,
-    entered_count: usize,
     book: Arc<PhoneBook>,
     former_names: FormerNames,
 }
+
+/// The entries that a change removes, and those that it adds.
+type Difference = [Vec<Contact>; 2];
 
 /// The records of `one` that `other` lacks, or has with another body. Both are in order of keys.
 fn differing<'r>(one: &'r [Record], other: &'r [Record]) -> impl Iterator<Item = &'r Record> {
@@ -67,28 +75,29 @@ pub(super) fn contacts_in(record: &Record) -> Vec<ListedContact> {
     part_of::<ContactBucket, ContactBucket>(record).inspect_err(log_unreadable).unwrap_or_default().contacts
 }
 
-impl Made {
-    /// The same with these entered contacts. `None`: the book must be made again.
-    fn patched(&self, entered: &[Record], plan: &DialPlan) -> Option<Self> {
-        let before = Vec::from_iter(differing(&self.entered, entered));
-        let now = Vec::from_iter(differing(entered, &self.entered));
-        if before.len() + now.len() > PATCHED_RECORDS_MAX {
-            return None;
-        }
-        let [before, now] = [before, now].map(|records| Vec::from_iter(records.into_iter().flat_map(contacts_in)));
-        let [removed, added] = [(&before, &now), (&now, &before)].map(|(one, other)| {
-            let only = one.iter().filter(|listed| !other.contains(listed));
-            Vec::from_iter(only.map(|listed| translated(listed.contact.clone(), plan)))
-        });
-        let is_same = removed.is_empty() && added.is_empty();
-        Some(Self {
-            basis: self.basis.clone(),
-            entered: entered.to_vec(),
-            entered_count: self.entered_count + added.len() - removed.len(),
-            book: if is_same { self.book.clone() } else { Arc::new(self.book.patched(&removed, &added)?) },
-            former_names: self.former_names.clone(),
-        })
+/// `None`: many have changed.
+fn changed_contacts(before: &[Record], now: &[Record], plan: &DialPlan) -> Option<Difference> {
+    if before == now {
+        return Some(Difference::default());
     }
+    let [before, now] = [Vec::from_iter(differing(before, now)), Vec::from_iter(differing(now, before))];
+    if before.len() + now.len() > PATCHED_RECORDS_MAX {
+        return None;
+    }
+    let [before, now] = [before, now].map(|records| Vec::from_iter(records.into_iter().flat_map(contacts_in)));
+    Some([(&before, &now), (&now, &before)].map(|(one, other)| {
+        let only = one.iter().filter(|listed| !other.contains(listed));
+        only.map(|listed| translated(listed.contact.clone(), plan)).collect()
+    }))
+}
+
+fn contact_of_user(mut user: ListedUser, names: &NamesOfUsers, plan: &DialPlan) -> Contact {
+    names.give(&mut user);
+    let mobile = contact_uri(plan, &user.person.mobile);
+    let mut contact = Contact::from(user);
+    contact.numbers.extend(mobile);
+    contact.numbers.dedup();
+    contact
 }
 
 impl UserList {
@@ -99,58 +108,95 @@ impl UserList {
         if book.len() > LARGE { book } else { self.make_phone_book() }
     }
 
-    /// Reads every record, unless only a few entered contacts have changed.
+    /// Reads every record, unless only a few users or entered contacts have changed.
     fn make_phone_book(&self) -> Arc<PhoneBook> {
         let _one = self.book.making.lock();
         let (in_use, store) = (self.in_use(), self.records().store());
         let from_sources = Contents::of(&[store.scan(CONTACTS), store.scan(CONTACTS_FILE)].concat());
-        let basis = (in_use.basis.clone(), from_sources, self.phone_names.changes());
-        let entered = store.scan(MANUAL_CONTACTS);
+        let (others, entered) = ((from_sources, self.phone_names.changes()), store.scan(MANUAL_CONTACTS));
         let plan = self.dial_plan.get().cloned().unwrap_or_default();
         let made = self.book.made.load();
-        if made.basis == basis {
-            if made.entered == entered {
-                return made.book.clone();
-            }
-            if let Some(next) = made.patched(&entered, &plan) {
-                let book = next.book.clone();
-                self.book.made.store(Arc::new(next));
-                return book;
-            }
-        }
 
-        let (names, phones) = self.phone_names.users_and_others(&in_use.user_index);
-        let users = self.entries().map(|ListedEntry { mut user, .. }| {
-            names.give(&mut user);
-            let mobile = contact_uri(&plan, &user.person.mobile);
-            let mut contact = Contact::from(user);
-            contact.numbers.extend(mobile);
-            contact.numbers.dedup();
-            contact
-        });
-        // Of two names for a person, the first one counts.
-        let mut entered_count = 0;
-        let manual = entered.iter().flat_map(contacts_in).inspect(|_| entered_count += 1);
-        let manual = manual.map(|listed| translated(listed.contact, &plan));
-        let others = manual.chain(self.contacts(CONTACTS_FILE)).chain(phones).chain(self.contacts(CONTACTS));
-        let book = Arc::new(PhoneBook::new(users.chain(others)));
-        let former_names = made.former_names.after(&made.book, &book, now_ms());
-        self.book.made.store(Arc::new(Made { basis, entered, entered_count, book: book.clone(), former_names }));
+        let patched = if made.others == others { self.patched_book(&made, &in_use, &entered, &plan) } else { None };
+        let (book, former_names, is_exact) = match patched {
+            Some((book, former_names)) => (book, former_names, made.user_index.is_some()),
+            None => {
+                let book = Arc::new(self.new_book(&in_use, &entered, &plan));
+                let users =
+                    made.book.users_around("").into_iter().flatten().map(|user| made.book.contact_at(*user).sip);
+                let former_names = made.former_names.after(users, [&made.book, &book], now_ms());
+                (book, former_names, self.index().revision() == in_use.basis.revision)
+            }
+        };
+        let (users, user_index) = (in_use.basis.clone(), is_exact.then(|| in_use.user_index.clone()));
+        self.book.made.store(Arc::new(Made { users, user_index, others, entered, book: book.clone(), former_names }));
         book
     }
 
-    /// The phone book with the entered contacts that are stored now, and their number. `None`: that would take long.
-    pub(super) fn phone_book_with_all_entered(&self, plan: &DialPlan) -> Option<(Arc<PhoneBook>, usize)> {
-        let made = self.book.made.load().patched(&self.records().store().scan(MANUAL_CONTACTS), plan)?;
-        Some((made.book, made.entered_count))
+    fn new_book(&self, in_use: &InUse, entered: &[Record], plan: &DialPlan) -> PhoneBook {
+        let (names, phones) = self.phone_names.users_and_others(&in_use.user_index);
+        let users = self.entries().map(|entry| contact_of_user(entry.user, &names, plan));
+        // Of two names for a person, the first one counts.
+        let manual = entered.iter().flat_map(contacts_in).map(|listed| translated(listed.contact, plan));
+        let others = manual.chain(self.contacts(CONTACTS_FILE)).chain(phones).chain(self.contacts(CONTACTS));
+        PhoneBook::new(users.chain(others))
     }
 
-    /// Makes it after each change, so that callers have names. That takes a tenth of the time at most.
+    /// `None`: the book must be made again.
+    fn patched_book(
+        &self,
+        made: &Made,
+        in_use: &InUse,
+        entered: &[Record],
+        plan: &DialPlan,
+    ) -> Option<(Arc<PhoneBook>, FormerNames)> {
+        let [mut removed, mut added] = self.changed_users(made, in_use, plan)?;
+        let [former_contacts, contacts] = changed_contacts(&made.entered, entered, plan)?;
+        removed.extend(former_contacts);
+        added.extend(contacts);
+        if removed == added {
+            return Some((made.book.clone(), made.former_names.clone()));
+        }
+        let book = made.book.patched(&removed, &added)?;
+        let users = BTreeSet::from_iter(removed.into_iter().map(|contact| contact.sip));
+        let former_names = made.former_names.after(users.into_iter(), [&made.book, &book], now_ms());
+        Some((Arc::new(book), former_names))
+    }
+
+    /// The entries of the changed users, and those of their named phones. `None`: other people may be concerned.
+    fn changed_users(&self, made: &Made, in_use: &InUse, plan: &DialPlan) -> Option<Difference> {
+        if made.users == in_use.basis {
+            return Some(Difference::default());
+        }
+        let sides = [(&made.users, made.user_index.as_ref()?), (&in_use.basis, &in_use.user_index)];
+        let mut index = self.index();
+        let users: BTreeSet<u64> = index.changed_rows(made.users.revision)?.map(user_in).collect();
+        let entries = sides.iter().flat_map(|(_, list)| users.iter().flat_map(|user| list.entries_of(*user)));
+        let phones = self.phone_names.only(&entries.flat_map(|(_, entry)| device_hashes(&entry)).collect());
+
+        let [before, now] = sides.map(|(basis, list)| {
+            if !basis.mask.is_empty() || !phones.users(list).is_subset(&users) {
+                return None;
+            }
+            let (names, others) = phones.users_and_others(list);
+            let rows = index.former_rows_of(&users, basis.revision)?.into_iter();
+            Some(rows.map(|row| contact_of_user(row.user, &names, plan)).chain(others).collect())
+        });
+        Some([before?, now?])
+    }
+
+    /// Makes it after each change, so that callers have names. It also prepares the searches among users and contacts. All
+    /// that takes a tenth of the time at most.
     pub(crate) async fn keep_phone_book(self: &Arc<Self>) {
         loop {
             let list = self.clone();
             let started_at = Instant::now();
-            if let Err(error) = spawn_blocking(move || list.make_phone_book()).await {
+            let making = spawn_blocking(move || {
+                list.make_phone_book();
+                list.index().catalogue();
+                drop(list.entered_contacts());
+            });
+            if let Err(error) = making.await {
                 tracing::error!(reason = %error, "the phone book stays as it was: making it failed");
             }
             tokio::time::sleep(DELAY_FACTOR * started_at.elapsed()).await;
@@ -237,65 +283,5 @@ impl UserList {
 
     pub(super) fn listed_contacts(&self, prefix: &'static str) -> impl Iterator<Item = ListedContact> {
         self.records().store().scan(prefix).into_iter().flat_map(|record| contacts_in(&record))
-    }
-}
-
-// The phones that phone systems name. Each node learns them over its own links.
-
-/// By the name of the link.
-#[derive(Debug, Default)]
-pub(super) struct PhoneNames(Mutex<Cache>);
-
-#[derive(Debug, Default)]
-struct Cache {
-    links: BTreeMap<String, OfLink>,
-    /// How often something has changed.
-    changes: u64,
-}
-
-#[derive(Debug, Default)]
-struct OfLink {
-    system: Option<String>,
-    /// By device id.
-    phones: BTreeMap<String, NamedPhone>,
-}
-
-impl PhoneNames {
-    pub fn changes(&self) -> u64 {
-        self.0.lock().changes
-    }
-
-    pub fn users_and_others(&self, user_list: &UserIndex) -> (NamesOfUsers, Vec<Contact>) {
-        let cache = self.0.lock();
-        let phones = cache
-            .links
-            .values()
-            .flat_map(|link| link.phones.values().map(move |phone| (link.system.as_deref(), phone)));
-        find_users(phones, user_list)
-    }
-}
-
-impl UserList {
-    /// The phone system behind a link names these phones. `is_all`: it names no others.
-    pub fn name_phones(&self, link: &str, system: Option<String>, phones: Vec<NamedPhone>, is_all: bool) {
-        let named = phones.into_iter().map(|phone| (phone.device.clone(), phone));
-        let mut cache = self.phone_names.0.lock();
-        let of_link = cache.links.entry(link.to_owned()).or_default();
-        of_link.system = system;
-        let mut is_news = false;
-        if is_all {
-            let all = named.collect();
-            is_news = std::mem::replace(&mut of_link.phones, all) != of_link.phones;
-        } else {
-            for (device, phone) in named {
-                let previous = of_link.phones.insert(device, phone.clone());
-                is_news |= previous.as_ref() != Some(&phone);
-            }
-        }
-        if is_news {
-            cache.changes += 1;
-            drop(cache);
-            self.phone_book_changed();
-        }
     }
 }

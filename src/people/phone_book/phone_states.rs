@@ -1,16 +1,14 @@
-//! The state of each user's phone, from the sessions of all nodes. Only changed sessions are read again.
+//! The sessions of all nodes, and the state of each user's phone. Only changed sessions are read again.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
-use std::sync::Arc;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::{AtomicU64, Ordering};
 
-use futures_util::FutureExt;
 use lyncpin_core::people::user_index::user_hash;
 use lyncpin_core::session::Session;
 use lyncpin_node::actor::record::PREFIX;
-use lyncpin_node::store::changes::{Changed, Changes};
-use lyncpin_node::store::{Records, part_of};
+use lyncpin_node::store::{Parts, Records, part_of};
 use lyncpin_protocol::csta::LocalState;
-use parking_lot::{Mutex, RwLock};
+use parking_lot::{Mutex, MutexGuard, RwLock};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 
@@ -19,7 +17,8 @@ use super::view::PhoneState;
 /// The states of phones that have a session.
 #[derive(Default)]
 pub struct PhoneStates {
-    progress: Mutex<Progress>,
+    sessions: Mutex<Parts<SessionSummary>>,
+    count: AtomicU64,
     /// By [`user_hash`], and by a serial number, because a user can have several sessions.
     states: RwLock<BTreeMap<(u64, u64), PhoneState>>,
     /// The address of each of these whose phone rings.
@@ -30,25 +29,27 @@ pub struct PhoneStates {
     away: RwLock<BTreeMap<(u64, u64), bool>>,
 }
 
-#[derive(Default)]
-struct Progress {
-    /// `None`: nothing was read yet.
-    changes: Option<Changes>,
-    /// By the key of the record.
-    sessions: HashMap<Arc<str>, Seen>,
-    count: u64,
-}
-
-struct Seen {
-    version: u64,
-    /// Its key in [`PhoneStates::states`].
-    entry: (u64, u64),
+/// A session as a list is searched and sorted by it.
+pub struct SessionSummary {
+    /// See [`user_hash`].
+    pub user: u64,
+    serial: u64,
+    pub sip: Box<str>,
+    pub device: Box<str>,
+    /// The address, the phone and the line, in lower case.
+    pub searched: Box<str>,
+    pub link: Box<str>,
+    pub calls_count: usize,
 }
 
 /// The members of a session that show the state of its phone.
 #[derive(Deserialize)]
 struct PhoneSummary {
     appearance: UserSummary,
+    #[serde(default)]
+    line: String,
+    #[serde(default)]
+    link: Box<str>,
     monitors: Vec<IgnoredAny>,
     is_out_of_service: bool,
     #[serde(default)]
@@ -66,7 +67,9 @@ struct PhoneSummary {
 
 #[derive(Deserialize)]
 struct UserSummary {
-    sip: String,
+    sip: Box<str>,
+    #[serde(default)]
+    device: Box<str>,
 }
 
 #[derive(Deserialize)]
@@ -110,61 +113,35 @@ impl PhoneSummary {
     }
 }
 
-impl Progress {
-    /// The keys of the sessions that may have changed since the last call.
-    fn changed(&mut self, records: &Records) -> BTreeSet<Arc<str>> {
-        let mut keys = BTreeSet::new();
-        let mut is_complete = self.changes.is_some();
-        let changes = self.changes.get_or_insert_with(|| records.follow(PREFIX));
-        while let Some(Some(changed)) = changes.next().now_or_never() {
-            match changed {
-                Changed::Put(key) | Changed::Deleted(key) => _ = keys.insert(key),
-                Changed::All => is_complete = false,
-            }
-        }
-        if !is_complete {
-            keys.extend(self.sessions.keys().cloned());
-            keys.extend(records.store().scan(PREFIX).into_iter().map(|record| record.key));
-        }
-        keys
-    }
-}
-
 impl PhoneStates {
     /// Call it on a thread that may block.
     pub fn refresh(&self, records: &Records) {
-        let mut progress = self.progress.lock();
-        for key in progress.changed(records) {
-            let record = records.store().read(&key);
-            if record.as_ref().map(|record| record.version) == progress.sessions.get(&key).map(|seen| seen.version) {
-                continue;
-            }
-            progress.count += 1;
-            let present = record.and_then(|record| {
-                let phone = part_of::<Session, PhoneSummary>(&record).ok()?;
-                let entry = (user_hash(&phone.appearance.sip)?, progress.count);
-                Some((Seen { version: record.version, entry }, phone))
-            });
-            let mut states = self.states.write();
-            if let Some(former) = progress.sessions.remove(&key) {
-                states.remove(&former.entry);
-                self.ringing.write().remove(&former.entry);
-                self.forwardings.write().remove(&former.entry);
-                self.away.write().remove(&former.entry);
-            }
-            if let Some((seen, phone)) = present {
-                let state = phone.state();
-                self.away.write().extend(phone.is_away().map(|is_away| (seen.entry, is_away)));
-                if phone.is_ringing() {
-                    self.ringing.write().insert(seen.entry, phone.appearance.sip);
-                }
-                if let Some(destination) = phone.forwarded_to {
-                    self.forwardings.write().insert(seen.entry, destination);
-                }
-                states.insert(seen.entry, state);
-                progress.sessions.insert(key, seen);
-            }
+        drop(self.sessions(records));
+    }
+
+    /// Refreshes the states, and returns all readable sessions by the keys of their records.
+    pub fn sessions(&self, records: &Records) -> MutexGuard<'_, Parts<SessionSummary>> {
+        let mut sessions = self.sessions.lock();
+        let changed =
+            sessions.refresh(records, PREFIX, |record| self.add(part_of::<Session, PhoneSummary>(record).ok()?));
+        for SessionSummary { user, serial, .. } in changed.into_iter().filter_map(|(_, former)| former) {
+            self.states.write().remove(&(user, serial));
+            self.ringing.write().remove(&(user, serial));
+            self.forwardings.write().remove(&(user, serial));
+            self.away.write().remove(&(user, serial));
         }
+        sessions
+    }
+
+    fn add(&self, phone: PhoneSummary) -> Option<SessionSummary> {
+        let entry @ (user, serial) = (user_hash(&phone.appearance.sip)?, self.count.fetch_add(1, Ordering::Relaxed));
+        self.states.write().insert(entry, phone.state());
+        self.away.write().extend(phone.is_away().map(|is_away| (entry, is_away)));
+        self.ringing.write().extend(phone.is_ringing().then(|| (entry, phone.appearance.sip.to_string())));
+        let PhoneSummary { appearance: UserSummary { sip, device }, line, link, forwarded_to, calls, .. } = phone;
+        self.forwardings.write().extend(forwarded_to.map(|destination| (entry, destination)));
+        let searched = [&*sip, &device, &line].join("\n").to_ascii_lowercase().into();
+        Some(SessionSummary { user, serial, sip, device, searched, link, calls_count: calls.len() })
     }
 
     /// Whether a call rings at a user's phone, also beside another one. `user`: from [`user_hash`].

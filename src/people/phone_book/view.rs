@@ -1,7 +1,7 @@
 //! The phone book, with the state of each phone.
 
 use lyncpin_core::people::lync_presence::{LyncPresence, class_of};
-use lyncpin_core::people::phone_book::{Contact, sort_key};
+use lyncpin_core::people::phone_book::{Columns, Contact, sort_key};
 use lyncpin_core::people::user_index::user_hash;
 use lyncpin_core::sort_order::SortOrder;
 use serde::{Deserialize, Serialize};
@@ -40,17 +40,17 @@ pub fn entry_view(contact: Contact, state: PhoneState, presence: Option<ShownPre
 
 /// A person's value in a column, in the form in which it is compared.
 fn key(
-    contact: &Contact,
+    person: Columns<'_>,
     column: PhoneBookColumn,
-    state: impl Fn(&Contact) -> PhoneState,
+    state_of: impl Fn(&str) -> PhoneState,
 ) -> Option<(PhoneState, String)> {
     let text = |text: &str| Some((PhoneState::Unknown, sort_key(text)?));
     match column {
-        PhoneBookColumn::Name => text(&contact.person.name).or_else(|| text(contact.sip.trim_start_matches("sip:"))),
-        PhoneBookColumn::Department => text(&contact.person.department),
-        PhoneBookColumn::Number => text(contact.numbers.first()?),
+        PhoneBookColumn::Name => text(person.name).or_else(|| text(person.sip.trim_start_matches("sip:"))),
+        PhoneBookColumn::Department => text(person.department),
+        PhoneBookColumn::Number => text(person.number),
         PhoneBookColumn::State => {
-            Some(state(contact)).filter(|state| *state != PhoneState::Unknown).map(|state| (state, String::new()))
+            Some(state_of(person.sip)).filter(|state| *state != PhoneState::Unknown).map(|state| (state, String::new()))
         }
     }
 }
@@ -64,18 +64,15 @@ impl Users {
     ) -> (Vec<DirectoryEntryView>, usize) {
         self.states.refresh(&self.node.records);
         let book = self.list.phone_book();
-        let state = |contact: &Contact| self.states.state_of(user_hash(&contact.sip));
+        let state_of = |user: &str| self.states.state_of(user_hash(user));
         let (found, total) = match order {
-            Some(order) => {
-                let place = |contact: &Contact| order.place(key(contact, order.column, state));
-                book.find_in_order(search, limit, place)
-            }
+            Some(order) => book.find_in_order(search, limit, |person| order.place(key(person, order.column, state_of))),
             None => book.find(search, limit),
         };
         let presences = (self.presences)(&self.node.records);
         let displayed = |contact: Contact| {
             let presence = user_of(&contact.sip).and_then(|user| presence_view(presences.get(user.as_str())?));
-            let state = state(&contact);
+            let state = state_of(&contact.sip);
             entry_view(contact, state, presence)
         };
         (found.into_iter().map(displayed).collect(), total)

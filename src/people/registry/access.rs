@@ -17,7 +17,7 @@ use utoipa::ToSchema;
 use super::People;
 use super::binding::right_of;
 use super::machine::{AddressRecord, RegisteredPerson};
-use super::review::phone_records;
+use super::scope::phone_records;
 use crate::accounts::account_book::{AccountBook, SignIn};
 use crate::accounts::phone_access::PhoneAccess;
 use crate::accounts::records::SiteAccounts;

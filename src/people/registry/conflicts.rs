@@ -4,6 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use lyncpin_core::alert::{Alert, AlertKind};
 use lyncpin_core::people::person_id::{Address, PersonId};
+use lyncpin_core::people::user_index::user_hash;
+use lyncpin_core::people::user_list::Source;
 use lyncpin_http::{ApiError, Done};
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_protocol::text::counted;
@@ -118,7 +120,8 @@ impl People {
         }
         let list = self.list.clone();
         run_blocking(move || {
-            for entry in source_rows::manual_rows(&list).filter(|entry| addresses.contains(&entry.address())) {
+            let rows = list.index().rows_of(&addresses.iter().filter_map(|one| user_hash(one.as_str())).collect());
+            for entry in rows.into_iter().filter(|row| row.source == Source::Manual) {
                 entries.entry(entry.address()).or_default().push(entry);
             }
             entries
@@ -160,7 +163,7 @@ impl People {
             return Ok(());
         }
         self.prepare_change().await?;
-        self.request_review();
+        self.note_change();
         for attempt in 0..ATTEMPTS_MAX {
             if self.compare(&mut decisions).await? {
                 return Ok(());

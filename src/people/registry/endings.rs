@@ -13,10 +13,11 @@ use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::run_blocking;
 use tracing::info;
 
-use super::People;
 use super::access::{Comeback, end_admin_sign_ins};
 use super::machine::{RegisteredPerson, State};
 use super::records::PersonRegistry;
+use super::review::LastReview;
+use super::{Inputs, People};
 use crate::accounts::account_book::{Account, AccountBook, SignIn};
 
 impl RegisteredPerson {
@@ -71,9 +72,14 @@ impl People {
     /// Ends the sign-ins, tokens and invitations of the people whom the list blocks or marks as having left. Their
     /// passwords stay. A person who is only missing keeps the phone page, because a table may lack a row by mistake.
     ///
-    /// `is_new_list`: a block counts only then, because a list that this node has reviewed before may be outdated.
-    pub(super) async fn end_withdrawn_access(&self, is_new_list: bool) -> Result<(), ApiError> {
-        let page_users = self.last_review.lock().page_users.clone();
+    /// A block counts only if the list is new, because one that this node has reviewed before may be outdated.
+    pub(super) async fn end_withdrawn_access(&self, reviewed: &Inputs, now: &Inputs) -> Result<(), ApiError> {
+        let is_new_list = !now.list.ptr_eq(&reviewed.list);
+        let LastReview { page_users, compared, .. } = self.last_review.lock().clone();
+        let concerned = compared.zip(now.users.changes_since(&reviewed.users)).map(|(mut addresses, changed)| {
+            addresses.extend(changed.map(|entry| Address::of(entry.sip)));
+            &addresses & &page_users.0
+        });
         let (registry, list, file) = (self.registry.clone(), self.list.clone(), self.file.clone());
         let withdrawn = run_blocking(move || {
             let (in_use, leavers) = (list.in_use(), LazyCell::new(|| list.leavers()));
@@ -87,7 +93,7 @@ impl People {
                 }
                 _ => false,
             };
-            Vec::from_iter(page_users.0.iter().filter(is_withdrawn).cloned())
+            Vec::from_iter(concerned.as_ref().unwrap_or(&page_users.0).iter().filter(is_withdrawn).cloned())
         });
         let mut with_access = Vec::new();
         for address in withdrawn.await {
@@ -109,6 +115,7 @@ impl People {
         let denied: BTreeSet<&str> =
             book.sign_ins(now_ms()).filter(is_denied).map(|(one, _)| one.id.as_str()).collect();
         end_admin_sign_ins(&self.accounts, |sign_in| denied.contains(sign_in.id.as_str())).await?;
+        self.last_review.lock().compared = Some(BTreeSet::new());
         Ok(())
     }
 
@@ -117,7 +124,7 @@ impl People {
     pub async fn end_local_passwords(&self, address: &Address) -> Result<(), ApiError> {
         self.end_invitation(address).await?;
         let book = self.accounts.load()?;
-        let mut accounts = self.names.accounts_at(&book, address).await;
+        let mut accounts = Vec::from_iter(book.accounts_of(address.as_str()).into_iter().cloned());
         accounts.retain(|account| book.phone_user(account).is_some());
         for account in &accounts {
             info!(

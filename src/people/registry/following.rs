@@ -17,26 +17,26 @@ use super::listing::Listing;
 use super::machine::{AWAY_MS_MAX, AddressRecord, RegisteredPerson, State};
 use super::moves::{Decision, Draft};
 use super::review::Context;
+use super::scope::Scope;
 use crate::identity::{
     Answer, Description, Extent, IdentityConflict, MatchResult, Person, Resemblances, Rows, WithoutRow, compare,
     remove_misplaced_ids,
 };
-use crate::user_list::UserList;
 use crate::user_list::held_back::Mask;
 
 /// Updates the draft, and returns the open questions and the rows that were read.
 pub(super) fn follow(
-    list: &UserList,
+    scope: &Scope,
     mask: &Mask,
     context: &Context,
     decisions: &BTreeMap<PersonId, Decision>,
     draft: &mut Draft,
 ) -> (Vec<IdentityConflict>, Listing) {
-    let mut listing = Listing::read(list, mask, &draft.records, None);
+    let mut listing = Listing::read(scope, mask, &draft.records, None);
     let (people, settled) = find_changes(&listing, context, decisions, draft);
     if !people.is_empty() {
         let similar = Resemblances::new(people.iter().map(|person| person.description.clone()).enumerate());
-        listing = Listing::read(list, mask, &draft.records, Some(&similar));
+        listing = Listing::read(scope, mask, &draft.records, Some(&similar));
     }
     let mut rows = unsettled_rows(&listing, &people, &settled, context);
     let misplaced = remove_misplaced_ids(&people, &mut rows);

@@ -52,7 +52,8 @@ impl RegistryAccess for People {
     fn account_names(&self, users: &BTreeSet<u64>) -> Vec<String> {
         let book = self.accounts.load().unwrap_or_default();
         let is_meant = |user: &str| user_hash(user).is_some_and(|user| users.contains(&user));
-        let accounts = book.accounts().iter().filter(|account| account.user.as_deref().is_some_and(is_meant));
+        let accounts =
+            book.sorted_accounts().into_iter().filter(|account| account.user.as_deref().is_some_and(is_meant));
         accounts.map(|account| account.name.clone()).collect()
     }
 

@@ -15,11 +15,11 @@ use utoipa::ToSchema;
 
 use super::People;
 use super::machine::{AddressRecord, Invitation};
-use super::review::account_addresses;
 use crate::accounts::account_book::{Account, AccountBook, account_name};
 use crate::accounts::phone_access::error_code_for_page;
 use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode};
 use crate::files::is_generated;
+use crate::user_list::source_rows;
 
 const TOKEN_PREFIX: &str = "lyncpin-invitation-";
 const VALID_MS: u64 = 7 * 24 * 3_600_000;
@@ -95,7 +95,7 @@ impl People {
         for some in Vec::from_iter(ids.keys().cloned()).chunks(BATCH) {
             self.registry.edit(some, store).await.map_err(ApiError::failed)?;
         }
-        self.request_review();
+        self.note_change();
         Ok(views)
     }
 
@@ -103,18 +103,18 @@ impl People {
         let book = self.accounts.load()?;
         let (list, registry) = (self.list.clone(), self.registry.clone());
         Ok(run_blocking(move || {
-            let mut have_account: BTreeSet<Address> = account_addresses(&book).collect();
             let mut invited = BTreeMap::new();
-            for entry in list.entries().filter(|entry| entry.user.appearance.licensed) {
-                let address = Address::of(&entry.user.appearance.sip);
-                if entry.source == Source::ActiveDirectory {
-                    have_account.insert(address.clone());
-                }
-                if only.as_ref().is_none_or(|only| *only == address) {
-                    invited.entry(address).or_insert(entry.user);
-                }
+            let mut have_account = BTreeSet::new();
+            let rows = match &only {
+                Some(address) => source_rows::masked_at(&list, address.as_str()),
+                None => source_rows::masked(&list).collect(),
+            };
+            for row in rows.into_iter().filter(|row| row.user.appearance.licensed) {
+                have_account.extend((row.source == Source::ActiveDirectory).then(|| row.address()));
+                invited.entry(row.address()).or_insert(row.user);
             }
             if only.is_none() {
+                have_account.extend(book.accounts().filter_map(|account| account.user.as_deref()).map(Address::of));
                 have_account.extend(registry.all().filter(|one| one.person.subject.is_some()).map(|one| one.address));
                 invited.retain(|address, _| !have_account.contains(address));
             }
@@ -196,13 +196,7 @@ impl People {
 
 /// An invitation never sets the password of an account that may use the admin page.
 fn own_account(book: &AccountBook, address: &Address) -> Option<Account> {
-    for account in book.accounts() {
-        let Some(user) = &account.user else { continue };
-        if account.role == Role::User && Address::of(user) == *address {
-            return Some(account.clone());
-        }
-    }
-    None
+    book.accounts_of(address.as_str()).into_iter().find(|account| account.role == Role::User).cloned()
 }
 
 /// Identifies the person's present password. An invitation ends when this value changes.

@@ -35,7 +35,7 @@ impl People {
             .is_ok()
                 && !account.user.as_deref().is_some_and(|user| loses_access(&Address::of(user)))
         };
-        if book.accounts().iter().filter(|account| account.role == Role::Administrator).any(stays) {
+        if book.accounts().filter(|account| account.role == Role::Administrator).any(stays) {
             return Ok(());
         }
         Err(ApiError::refused(AccountRefusal::LastAdministrator { name: sender.name.clone() }))

@@ -21,9 +21,9 @@ use tracing::warn;
 use super::People;
 use super::machine::{AddressRecord, RegisteredPerson};
 use super::moves::Draft;
-use crate::user_list::UserList;
+use super::scope::Scope;
 use crate::user_list::import::Plan;
-use crate::user_list::source_rows::{self, SourceRow};
+use crate::user_list::source_rows::SourceRow;
 
 fn has_left_phone(person: &RegisteredPerson, row: &Appearance) -> bool {
     // A row may name the default phone system, which the mark does not.
@@ -38,13 +38,13 @@ fn end_mark(person: &mut RegisteredPerson, now_ms: u64) {
 }
 
 /// Returns the exceptions that are missing, by id, and ends the marks as in the table above.
-pub(super) fn missing_exceptions(list: &UserList, draft: &mut Draft) -> Vec<(String, Option<SourceRow>)> {
+pub(super) fn missing_exceptions(scope: &Scope, draft: &mut Draft) -> Vec<(String, Option<SourceRow>)> {
     let marked = draft.records.values().filter(|record| record.person.disputed.has_left());
     let mut leavers: BTreeMap<Address, Vec<SourceRow>> = marked.map(|one| (one.address.clone(), Vec::new())).collect();
     if leavers.is_empty() {
         return Vec::new();
     }
-    for row in source_rows::all(list) {
+    for row in scope.rows() {
         // The first source overrides the others.
         if let Some(rows) = leavers.get_mut(&row.address())
             && rows.first().is_none_or(|first| first.source == row.source)

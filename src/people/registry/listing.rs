@@ -10,10 +10,10 @@ use lyncpin_core::people::user_list::{ListedUser, Source};
 
 use super::machine::{AddressRecord, FileRow, Marks, RegisteredPerson, State};
 use super::review::AddressRecords;
+use super::scope::Scope;
 use crate::identity::{Description, Resemblances};
-use crate::user_list::UserList;
 use crate::user_list::held_back::Mask;
-use crate::user_list::source_rows::{self, SourceRow};
+use crate::user_list::source_rows::SourceRow;
 
 /// The rows of all sources at one address.
 #[derive(Default)]
@@ -35,7 +35,7 @@ pub(super) struct Listing {
 
 impl Listing {
     /// Also reads the addresses that have the id of a known person, or share a fact with one of the `changed` people.
-    pub fn read(list: &UserList, mask: &Mask, records: &AddressRecords, changed: Option<&Resemblances>) -> Self {
+    pub fn read(scope: &Scope, mask: &Mask, records: &AddressRecords, changed: Option<&Resemblances>) -> Self {
         let mut listing = Self::default();
         if records.is_empty() {
             return listing;
@@ -47,17 +47,15 @@ impl Listing {
         }
         let mut further = BTreeSet::new();
         // Rows of the users file have no lasting ids.
-        let in_file = changed.into_iter().flat_map(|_| source_rows::read_from(list, Source::File));
-        for row in
-            source_rows::manual_rows(list).chain(in_file).chain(source_rows::read_from(list, Source::ActiveDirectory))
-        {
+        let in_file = changed.into_iter().flat_map(|_| scope.rows_from(Source::File));
+        for row in scope.rows_from(Source::Manual).chain(in_file).chain(scope.rows_from(Source::ActiveDirectory)) {
             if ids.contains(&row.user.id) || changed.is_some_and(|people| !people.find(&row.description()).is_empty()) {
                 further.insert(row.address());
             }
         }
 
         let mut accounts = BTreeMap::new();
-        for row in source_rows::all(list) {
+        for row in scope.rows() {
             let address = row.address();
             let is_concerned = records.contains_key(&address) || further.contains(&address);
             if !is_concerned || mask.hides(row.source, &row.user.appearance.sip) {
@@ -119,6 +117,11 @@ impl Listing {
     /// Whether the holder's domain account is no longer listed.
     pub fn lacks_account_of(&self, person: &RegisteredPerson) -> bool {
         person.marks.domain.as_ref().is_some_and(|id| !self.by_domain.contains_key(id))
+    }
+
+    /// Whether the entry or the domain account with this id is listed at this address.
+    pub fn has_row_at(&self, address: &Address, id: &String) -> bool {
+        self.rows.get(address).is_some_and(|rows| rows.each.iter().any(|(own, _)| own.as_ref() == Some(id)))
     }
 
     fn domain_at(&self, address: &Address) -> Option<&String> {

@@ -9,13 +9,13 @@
 //! A session ends with a BYE to its client, which does not affect a call at the PBX.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 use std::time::Instant;
 
 use lyncpin_cluster::runtime::polls;
 use lyncpin_core::people::access::decide_for_lync;
 use lyncpin_core::people::person_id::Address;
-use lyncpin_core::people::user_index::{Appearance, UserIndex};
+use lyncpin_core::people::user_index::{Appearance, UserIndex, user_hash};
 use lyncpin_core::session::Session;
 use lyncpin_core::session::input::Retire;
 use lyncpin_http::feature::{Context, Feature};
@@ -23,12 +23,14 @@ use lyncpin_node::actor::messages::SessionNotice;
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::record;
 use lyncpin_node::runtime::run_blocking;
-use lyncpin_node::store::{Records, part_of};
+use lyncpin_node::store::{Record, part_of};
 use lyncpin_node::supervision::spec::ChildSpec;
 use lyncpin_protocol::id::SessionId;
 use tracing::{info, warn};
 
 use super::{CHECK_INTERVAL, PAUSE_FACTOR, PAUSE_MAX, People};
+use crate::phone_book::phone_states::PhoneStates;
+use crate::user_list::feature::Users;
 
 /// Fewer sessions than this end even if they are most of the site's.
 const HELD_BACK_MIN: usize = 3;
@@ -37,6 +39,7 @@ const HELD_BACK_MIN: usize = 3;
 pub struct LyncAccess {
     node: Arc<Node>,
     people: Arc<People>,
+    states: Arc<PhoneStates>,
 }
 
 impl Feature for LyncAccess {
@@ -46,37 +49,52 @@ impl Feature for LyncAccess {
 }
 
 impl LyncAccess {
-    pub fn new(context: &Context<'_>, people: &Arc<People>) -> Self {
-        Self { node: context.node.clone(), people: people.clone() }
+    pub fn new(context: &Context<'_>, people: &Arc<People>, users: &Users) -> Self {
+        Self { node: context.node.clone(), people: people.clone(), states: users.states.clone() }
     }
 
     /// Searches the sessions only after the list has changed.
     async fn end_sessions(self: Arc<Self>) -> ! {
-        let mut searched_list: Weak<UserIndex> = Weak::new();
-        let mut ending: Vec<SessionId> = Vec::new();
+        let mut last = Findings::default();
         let mut pause = CHECK_INTERVAL;
         loop {
             polls::pause(pause).await;
             pause = CHECK_INTERVAL;
             let Some(list) = self.reviewed_list().await else { continue };
-            if !searched_list.ptr_eq(&Arc::downgrade(&list)) {
-                searched_list = Arc::downgrade(&list);
-                let records = self.node.records.clone();
-                let started_at = Instant::now();
-                ending = run_blocking(move || sessions_to_end(&records, &list)).await;
+            if !Arc::ptr_eq(&last.list, &list) {
+                let (access, started_at) = (self.clone(), Instant::now());
+                last = run_blocking(move || access.search(last, list)).await;
                 pause = (started_at.elapsed() * PAUSE_FACTOR).clamp(CHECK_INTERVAL, PAUSE_MAX);
                 // A session may have begun with a newer list, so the result counts only if nothing has changed since.
                 continue;
             }
             // A session of the other node stays noted, because a failover may bring it here.
-            ending.retain(|id| self.node.records.owner_of(&record::key(id)).is_some());
-            for id in &ending {
+            last.ending.retain(|id| self.node.records.owner_of(&record::key(id)).is_some());
+            for id in &last.ending {
                 if let Some(session) = self.node.routes.session(id) {
                     info!(session = %id, "ending the session, because its user no longer has access to the phone");
                     session.notify(SessionNotice::End(Retire::Closed));
                 }
             }
         }
+    }
+
+    /// Searches the sessions of the changed users, and those that were in doubt before. It searches all if it is not known
+    /// who has changed, or if their number decides.
+    fn search(&self, last: Findings, list: Arc<UserIndex>) -> Findings {
+        let records = &self.node.records;
+        if let Some(changed) = list.changes_since(&last.list) {
+            let users: BTreeSet<u64> = changed.filter_map(|entry| user_hash(entry.sip)).collect();
+            let mut keys = last.doubtful;
+            let sessions = self.states.sessions(records);
+            keys.extend(sessions.iter().filter(|(_, one)| users.contains(&one.user)).map(|(key, _)| key.clone()));
+            drop(sessions);
+            let found = Findings::among(keys.iter().filter_map(|key| records.store().read(key)), list.clone());
+            if found.lost_count < HELD_BACK_MIN {
+                return found.judged();
+            }
+        }
+        Findings::among(records.store().scan(record::PREFIX).into_iter(), list).judged()
     }
 
     /// The list with which users sign in. `None`: a source is being written, or held rows may not be masked yet.
@@ -90,37 +108,54 @@ impl LyncAccess {
     }
 }
 
-/// Searches the sessions of both nodes. It decodes a record only if its claim on the phone is in doubt.
-fn sessions_to_end(records: &Records, list: &UserIndex) -> Vec<SessionId> {
-    let mut ending = Vec::new();
-    let mut losing = Vec::new();
-    let mut sessions_count = 0;
-    let mut lost_count = 0;
-    for stored in records.store().scan(record::PREFIX) {
-        let Some(claim) = stored.claims.iter().find(|claim| claim.name.starts_with("station/")) else { continue };
-        sessions_count += 1;
-        if lists_station(list, &claim.holder, &claim.name) {
-            continue;
+/// The result of a search among the sessions of both nodes.
+#[derive(Default)]
+struct Findings {
+    list: Arc<UserIndex>,
+    /// The keys of the sessions whose claims on their phones have no entry.
+    doubtful: BTreeSet<Arc<str>>,
+    ending: Vec<SessionId>,
+    /// The Lync sessions whose users have lost only this phone.
+    losing: Vec<SessionId>,
+    lost_count: usize,
+    sessions_count: usize,
+}
+
+impl Findings {
+    /// Decodes a record only if its claim on the phone is in doubt.
+    fn among(sessions: impl Iterator<Item = Record>, list: Arc<UserIndex>) -> Self {
+        let mut found = Self { list: list.clone(), ..Self::default() };
+        for stored in sessions {
+            let Some(claim) = stored.claims.iter().find(|claim| claim.name.starts_with("station/")) else { continue };
+            found.sessions_count += 1;
+            if lists_station(&list, &claim.holder, &claim.name) {
+                continue;
+            }
+            found.doubtful.insert(stored.key.clone());
+            // Err: its owner logs the reason.
+            let Ok(session) = part_of::<Session, Session>(&stored) else { continue };
+            // Watches follow the list by themselves.
+            let is_lync = session.is_lync();
+            if decide_for_lync(&list, &session.appearance.sip).is_err() {
+                found.ending.extend(is_lync.then_some(session.id));
+            } else if has_lost(&list, &session.appearance) {
+                found.lost_count += 1;
+                found.losing.extend(is_lync.then_some(session.id));
+            }
         }
-        // Err: its owner logs the reason.
-        let Ok(session) = part_of::<Session, Session>(&stored) else { continue };
-        // Watches follow the list by themselves.
-        let is_lync = session.is_lync();
-        if decide_for_lync(list, &session.appearance.sip).is_err() {
-            ending.extend(is_lync.then_some(session.id));
-        } else if has_lost(list, &session.appearance) {
-            lost_count += 1;
-            losing.extend(is_lync.then_some(session.id));
-        }
+        found
     }
 
-    let is_list_plausible = lost_count < HELD_BACK_MIN || lost_count * 2 <= sessions_count;
-    if is_list_plausible {
-        ending.append(&mut losing);
-    } else if !losing.is_empty() {
-        warn!(sessions = losing.len(), "the user list changes the phones of most sessions, so they stay signed in");
+    /// Ends the losing sessions too, if the list is plausible.
+    fn judged(mut self) -> Self {
+        if self.lost_count < HELD_BACK_MIN || self.lost_count * 2 <= self.sessions_count {
+            self.ending.append(&mut self.losing);
+        } else if !self.losing.is_empty() {
+            let sessions = self.losing.len();
+            warn!(sessions, "the user list changes the phones of most sessions, so they stay signed in");
+        }
+        self
     }
-    ending
 }
 
 /// Whether the user has a licensed entry for a station, which is named as in [`Session::claims`].

@@ -4,14 +4,17 @@
 //! calls and the records of the phone page name a [`PersonId`](lyncpin_core::people::person_id::PersonId), and the registry decides
 //! whether that person still has the address. It has a record only for a person with something to lose.
 //!
-//! `review` compares the registry with the sources: `listing` reads them, `yielding` and `following` call the one rule in
-//! [`crate::identity`], and `moves` changes the records. `imports`, `conflicts` and `undo` carry out an
+//! `review` compares the registry with the sources: `tracker` and `scope` choose the addresses, `listing` reads their rows,
+//! `yielding` and `following` call the one rule in [`crate::identity`], `moves` changes the records, and `belongings` the
+//! data that names their people. `imports`, `conflicts` and `undo` carry out an
 //! administrator's requests. `binding` ties accounts of single sign-on to people. `access` shows and ends sign-ins
 //! and tokens, and `endings` ends them when their person may no longer have them. `lync_access` applies the list to
 //! Lync, and `rights` finds the people whom the settings name. `leavers` and `undo` apply the answers' exceptions.
 
 pub(crate) mod access;
+mod belongings;
 pub mod binding;
+mod columns;
 mod conflicts;
 mod endings;
 mod following;
@@ -27,8 +30,10 @@ pub mod records;
 pub(crate) mod review;
 mod rights;
 pub mod routes;
+pub(crate) mod scope;
 #[cfg(test)]
 mod tests;
+mod tracker;
 pub mod undo;
 mod yielding;
 
@@ -40,11 +45,12 @@ use std::time::{Duration, Instant};
 use futures_util::TryFutureExt;
 use lyncpin_cluster::runtime::polls;
 use lyncpin_core::alert::Alert;
-use lyncpin_core::people::person_id::Address;
+use lyncpin_core::people::user_index::UserIndex;
 use lyncpin_http::feature::{Context, Feature};
 use lyncpin_http::{ApiError, Refusal};
 use lyncpin_node::calls::CallFeed;
 use lyncpin_node::clock::Clock;
+use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::supervision::spec::ChildSpec;
 use tokio::time::{sleep, timeout_at};
 use tracing::{debug, warn};
@@ -53,6 +59,7 @@ use self::records::PeopleForHistory;
 pub use self::records::PersonRegistry;
 use self::review::LastReview;
 use self::rights::Rights;
+use self::tracker::Tracker;
 use crate::accounts::Accounts;
 use crate::accounts::account_book::AccountBook;
 use crate::accounts::names::Names;
@@ -74,10 +81,12 @@ const REGISTRY_RETRY: Duration = Duration::from_millis(20);
 const PAUSE_MAX: Duration = Duration::from_secs(30);
 /// Reviews in a row, while the other node reviews too or a source of the list is being written.
 const ATTEMPTS_MAX: usize = 8;
+const HOUR_MS: u64 = 3_600_000;
 
 /// Keeps the registry and the accounts consistent with the user list.
 pub struct People {
     pub registry: PersonRegistry,
+    pub tracker: Arc<Tracker>,
     pub rights: Rights,
     pub migration: Migration,
     names: Arc<Names>,
@@ -94,6 +103,8 @@ pub struct People {
     /// `None`: single sign-on is off.
     registration: Option<String>,
     notices: AtomicU64,
+    /// Counts the requests to review all addresses.
+    whole_reviews: AtomicU64,
     /// The inputs of the last complete review. Locked during a review.
     pub(crate) reviewed: tokio::sync::Mutex<Inputs>,
     last_review: parking_lot::Mutex<LastReview>,
@@ -113,6 +124,7 @@ struct NewestList {
 #[derive(Default)]
 pub(crate) struct Inputs {
     list: Weak<InUse>,
+    users: Arc<UserIndex>,
     book: Weak<AccountBook>,
     callers: usize,
     notices: u64,
@@ -150,12 +162,15 @@ impl People {
         node.call_feed
             .person_at
             .get_or_init(|| Box::new(move |address| for_calls.address_record(address).present_person()));
-        node.history.set_people(Arc::new(PeopleForHistory { registry: registry.clone(), list: list.clone() }));
+        let tracker = Arc::new(Tracker::new(node.records.clone()));
+        let for_history = PeopleForHistory { registry: registry.clone(), tracker: tracker.clone(), list: list.clone() };
+        node.history.set_people(Arc::new(for_history));
         let rights = Rights::from_config(config);
         // The first requests wait for the first review, if it has rights to find.
         let settled = if rights.names_people() { Weak::new() } else { Arc::downgrade(&list.in_use()) };
         Self {
             registry,
+            tracker,
             rights,
             migration: Migration::new(&node.records, node.serves_alone),
             names: accounts.names.clone(),
@@ -169,6 +184,7 @@ impl People {
             accepts_passwords: accounts.accepts_passwords,
             registration: registration(&config.sign_on),
             notices: AtomicU64::new(0),
+            whole_reviews: AtomicU64::new(0),
             reviewed: tokio::sync::Mutex::default(),
             last_review: parking_lot::Mutex::default(),
             answering: tokio::sync::Mutex::default(),
@@ -176,16 +192,15 @@ impl People {
         }
     }
 
-    /// Requests a review, because another person may now have an account or calls.
+    /// Requests a review of all addresses, after an import, a restore or an answer.
     pub fn request_review(&self) {
-        self.notices.fetch_add(1, Ordering::Relaxed);
+        self.whole_reviews.fetch_add(1, Ordering::Relaxed);
+        self.note_change();
     }
 
-    /// Requests a review, which reads the whole list, unless the last one has found that this user has access.
-    pub fn note_sign_in(&self, user: &str) {
-        if !self.last_review.lock().page_users.0.contains(&Address::of(user)) {
-            self.request_review();
-        }
+    /// Requests a review of the addresses that are due, because another person may now have something to lose.
+    pub fn note_change(&self) {
+        self.notices.fetch_add(1, Ordering::Relaxed);
     }
 
     /// Carries out a change of the user list. When it returns, the people whom it has removed have lost their access.
@@ -193,7 +208,7 @@ impl People {
         // Otherwise a removal that is not noted yet could be hidden by this change.
         self.review().await?;
         let changed = change.await;
-        self.request_review();
+        self.note_change();
         if let Err(error) = self.review().await {
             warn!(reason = %error, "the accounts and records of changed people are updated later");
         }
@@ -241,12 +256,14 @@ impl People {
     }
 
     fn inputs(&self) -> Result<Inputs, ApiError> {
+        let list = self.list.in_use();
         Ok(Inputs {
-            list: Arc::downgrade(&self.list.in_use()),
+            list: Arc::downgrade(&list),
+            users: list.user_index.clone(),
             book: Arc::downgrade(&self.accounts.load()?),
             callers: self.calls.users_count(),
             notices: self.notices.load(Ordering::Relaxed),
-            hour: self.clock.now().0 / 3_600_000,
+            hour: self.clock.now().0 / HOUR_MS,
         })
     }
 
@@ -264,7 +281,7 @@ impl People {
                     continue;
                 }
                 if !inputs.differs_at_most_in_callers(&reviewed) {
-                    self.end_withdrawn_access(!inputs.list.ptr_eq(&reviewed.list)).await?;
+                    self.end_withdrawn_access(&reviewed, &inputs).await?;
                 }
             }
             if inputs.differs_at_most_in_callers(&reviewed) || self.review_rights().await? {
@@ -280,8 +297,18 @@ impl People {
         self.inputs().is_ok_and(|inputs| !inputs.differs_at_most_in_callers(&reviewed))
     }
 
+    /// A review in progress reads the changed records itself.
+    async fn follow_records(&self) {
+        let Ok(_no_review) = self.reviewed.try_lock() else { return };
+        let tracker = self.tracker.clone();
+        if run_blocking(move || tracker.follow()).await && !self.serves_alone {
+            self.note_change();
+        }
+    }
+
     pub async fn follow(self: Arc<Self>) -> ! {
         loop {
+            self.follow_records().await;
             let started_at = Instant::now();
             let took = match self.review().and_then(|()| self.finish_conflicts()).await {
                 Ok(()) => started_at.elapsed(),

@@ -3,9 +3,12 @@
 //! If a record is unreadable, its address has no phone page, and the data of the people whom it may name is kept. An account
 //! or a name that it may bind is given to no other person.
 
+use std::collections::HashSet;
 use std::sync::Arc;
 
 use lyncpin_core::people::person_id::{Address, PersonId};
+use lyncpin_core::people::phone_book::Search;
+use lyncpin_core::people::user_index::user_hash;
 use lyncpin_core::people::user_profile::UserProfile;
 use lyncpin_node::calls::PhoneCall;
 use lyncpin_node::history::{People, Tenure};
@@ -18,6 +21,7 @@ use serde_json::Value;
 
 use super::machine::{AddressRecord, State};
 use super::moves::parking_address;
+use super::tracker::Tracker;
 use crate::identity::Description;
 use crate::migration::keeps_calls_of;
 use crate::user_list::UserList;
@@ -164,6 +168,7 @@ impl PersonRegistry {
 /// Gives the history the people who have had an address.
 pub(super) struct PeopleForHistory {
     pub registry: PersonRegistry,
+    pub tracker: Arc<Tracker>,
     pub list: Arc<UserList>,
 }
 
@@ -195,6 +200,12 @@ impl People for PeopleForHistory {
             }));
         }
         tenures
+    }
+
+    fn candidates(&self, names: Option<&Search>) -> HashSet<u64> {
+        let book = self.list.phone_book_at_hand();
+        let left = self.tracker.left_addresses().into_iter().filter_map(|address| user_hash(address.as_str()));
+        left.chain(names.into_iter().flat_map(|names| book.users_like(names))).collect()
     }
 
     fn are_different(&self, name: &str, other: &str) -> bool {

@@ -2,41 +2,42 @@
 //!
 //! A *review* is one such update. The *registry* stores which person holds each SIP address.
 //!
-//! Each step can be repeated, and both nodes may do it at once. Data that names no person belongs to the present holder
-//! of its address. Therefore it is given that holder's id before the holder leaves.
+//! Each step can be repeated, and both nodes may do it at once. A review has a [`Scope`]. It compares all addresses after
+//! a start, once an hour, after a large change, and while a question is open.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use lyncpin_core::people::person_id::{Address, PersonId};
 use lyncpin_core::people::user_index::UserIndex;
-use lyncpin_core::people::user_list::Source;
-use lyncpin_core::people::user_profile::UserProfile;
 use lyncpin_http::ApiError;
-use lyncpin_node::actor::user_profile;
+use lyncpin_node::calls::CallFeed;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::store::site::{Edit, EditError};
-use lyncpin_protocol::sip::transaction::fingerprint;
-use tracing::{error, info};
+use tracing::error;
 
-use super::People;
 use super::access::Comeback;
 use super::binding::Binding;
+use super::columns::Columns;
 use super::conflicts::candidate_addresses;
 use super::following::follow;
 use super::leavers::missing_exceptions;
+use super::listing::Listing;
 use super::machine::{AddressRecord, State};
 use super::moves::{Decision, Draft};
 use super::records::{PersonRegistry, key};
+use super::scope::{Scope, Traces, Unplaced};
+use super::tracker::{Round, Tracker, has_access};
 use super::yielding::Yielding;
+use super::{HOUR_MS, People};
 use crate::accounts::account_book::AccountBook;
-use crate::identity::{Extent, IdentityConflict, InheritedData, Kind, held_back};
+use crate::identity::{Description, Extent, IdentityConflict, InheritedData, Kind, held_back};
 use crate::user_list::held_back::{self, Mask};
-use crate::user_list::source_rows::{self, SourceRow};
-use crate::user_list::{UserList, api_error};
+use crate::user_list::{UserList, api_error, source_rows};
 
 /// Records, or accounts, in one commit.
-const BATCH: usize = 64;
+pub(super) const BATCH: usize = 64;
 
 /// The records of the registry in memory.
 pub(crate) type AddressRecords = BTreeMap<Address, AddressRecord>;
@@ -60,6 +61,14 @@ struct Survey {
 pub(super) struct PhonePageUsers(pub Arc<BTreeSet<Address>>);
 
 impl PhonePageUsers {
+    /// `found`: at least those of this scope.
+    fn after(&self, scope: &Scope, found: BTreeSet<Address>) -> Self {
+        let Some(addresses) = scope.addresses() else { return Self(Arc::new(found)) };
+        let changed = addresses.iter().filter(|address| found.contains(address) != self.0.contains(address));
+        let changed = BTreeSet::from_iter(changed.cloned());
+        if changed.is_empty() { self.clone() } else { Self(Arc::new(&*self.0 ^ &changed)) }
+    }
+
     pub fn get(&self, record: &AddressRecord) -> InheritedData {
         if self.0.contains(&record.address) {
             return InheritedData::Access;
@@ -83,6 +92,11 @@ pub(super) struct LastReview {
     /// The addresses whose person was found since, but is not yet noted in the registry.
     pub claimed: BTreeSet<Address>,
     columns: Arc<Columns>,
+    unplaced: Arc<Unplaced>,
+    /// The hour, and the number of requests to review all addresses. `None`: a question is open.
+    occasion: Option<(u64, u64)>,
+    /// The addresses that were compared since withdrawn access was last ended. `None`: all.
+    pub compared: Option<BTreeSet<Address>>,
 }
 
 /// The facts besides the registry and the rows on which a review depends.
@@ -114,6 +128,7 @@ struct Outcome {
     /// The addresses of the people whose domain account has just left the list.
     leavers: Vec<Address>,
     columns: Arc<Columns>,
+    unplaced: Arc<Unplaced>,
 }
 
 /// The next step of a review.
@@ -123,19 +138,86 @@ enum Step {
     Store(Outcome),
 }
 
-/// Decides about all people. It only reads: call it on a thread that serves no session.
-fn next_step(
-    list: &UserList,
-    registry: &PersonRegistry,
-    survey: &Survey,
+/// The inputs of one attempt to review. It only reads: run it on a thread that serves no session.
+struct Attempt {
+    list: Arc<UserList>,
+    registry: PersonRegistry,
+    tracker: Arc<Tracker>,
+    book: Arc<AccountBook>,
+    calls: Arc<CallFeed>,
     last: LastReview,
-    decisions: &BTreeMap<PersonId, Decision>,
+    decisions: BTreeMap<PersonId, Decision>,
+    occasion: (u64, u64),
     now_ms: u64,
+}
+
+impl Attempt {
+    /// Returns the number of its round too. `None`: the list was changing meanwhile.
+    fn run(self) -> Option<(u64, Scope, Survey, Step)> {
+        let Round { number, due, rows } = self.tracker.begin(&self.list, &self.book, &self.calls);
+        let all = || Scope::all(&self.list, &self.registry);
+        if let Some(scope) =
+            self.with_decided(due).and_then(|due| all().around(due, &self.last.unplaced, &self.tracker))
+        {
+            let (survey, step) = self.decide(&scope).filter(|_| self.list.index().revision() == rows)?;
+            // Whether a change is held back depends on the whole list, and on whether the site uses the phone page.
+            let has_questions = matches!(&step, Step::Store(one) if one.has_questions());
+            if !has_questions && survey.page_users.0.is_empty() == self.last.page_users.0.is_empty() {
+                return Some((number, scope, survey, step));
+            }
+        }
+        let (survey, step) = self.decide(&all())?;
+        Some((number, all(), survey, step))
+    }
+
+    /// The due addresses, and those that the decisions name. `None`: all must be compared.
+    fn with_decided(&self, due: Option<BTreeSet<Address>>) -> Option<BTreeSet<Address>> {
+        let mut due = due.filter(|_| self.last.occasion == Some(self.occasion))?;
+        for (person, decision) in &self.decisions {
+            due.insert(person.first_address.clone());
+            match decision {
+                Decision::IsAt(address) => due.extend([address.clone()]),
+                Decision::IsNoneOf(addresses) => due.extend(addresses.iter().cloned()),
+                Decision::HasLeft | Decision::HasLostEntry => {}
+                Decision::Returns(_) => return None,
+            }
+        }
+        Some(due)
+    }
+
+    fn decide(&self, scope: &Scope) -> Option<(Survey, Step)> {
+        // The registry is read before the list. So the list is never older than a change that the other node has noted.
+        let survey = Survey::new(self, scope);
+        let was_whole = self.list.is_whole();
+        let step = next_step(self, scope, &survey);
+        let is_idle = survey.address_records.is_empty()
+            && matches!(&step, Step::Store(one) if one.conflicts == one.stored_conflicts);
+        (is_idle || (was_whole && self.list.is_whole())).then_some((survey, step))
+    }
+}
+
+impl Outcome {
+    fn has_questions(&self) -> bool {
+        !self.conflicts.is_empty() || !self.stored_conflicts.is_empty()
+    }
+}
+
+/// Decides about the people of a scope.
+fn next_step(
+    Attempt { list, registry, last, decisions, now_ms, .. }: &Attempt,
+    scope: &Scope,
+    survey: &Survey,
 ) -> Step {
     let stored_conflicts = held_back::conflicts(&registry.0);
     let (mut of_imports, asked): (Vec<IdentityConflict>, Vec<IdentityConflict>) =
         stored_conflicts.iter().cloned().partition(IdentityConflict::is_of_import);
-    let columns = if survey.page_users.0.is_empty() { Columns::default() } else { Columns::read(list) };
+    let (columns, changed_count) = if scope.addresses().is_some() {
+        (last.columns.clone(), 0)
+    } else {
+        let columns = if survey.page_users.0.is_empty() { Columns::default() } else { Columns::read(list) };
+        let changed_count = last.columns.replaced_in(&columns);
+        (Arc::new(columns), changed_count)
+    };
     let mut context = Context {
         page_users: survey.page_users.clone(),
         candidates: candidate_addresses(&asked).cloned().collect(),
@@ -144,24 +226,24 @@ fn next_step(
             .filter(|one| one.is_held_back)
             .map(|one| (one.address.clone(), one.kind))
             .collect(),
-        file: Extent { people_count: last.columns.people_count(), changed_count: last.columns.replaced_in(&columns) },
-        last,
+        file: Extent { people_count: last.columns.people_count(), changed_count },
+        last: last.clone(),
     };
 
-    let mut draft = Draft { records: survey.address_records.clone(), linked: Vec::new(), now_ms };
+    let mut draft = Draft { records: survey.address_records.clone(), linked: Vec::new(), now_ms: *now_ms };
     for (person, decision) in decisions {
         draft.prepare(person, decision);
         if let Decision::IsAt(address) = decision {
             context.last.claimed.insert(address.clone());
         }
     }
-    let yielding = Yielding::find(list, &context, &draft);
+    let yielding = Yielding::find(scope, &context, &draft);
     if !yielding.revisions.is_empty() {
         return Step::Revise(yielding);
     }
 
-    let (mut conflicts, listing) = follow(list, &Mask::new(&yielding.conflicts), &context, decisions, &mut draft);
-    let revisions = missing_exceptions(list, &mut draft);
+    let (mut conflicts, listing) = follow(scope, &Mask::new(&yielding.conflicts), &context, decisions, &mut draft);
+    let revisions = missing_exceptions(scope, &mut draft);
     if !revisions.is_empty() {
         return Step::Revise(Yielding { revisions, ..Yielding::default() });
     }
@@ -181,7 +263,22 @@ fn next_step(
             leavers.push(address.clone());
         }
     }
-    Step::Store(Outcome { draft, stored_conflicts, conflicts, leavers, columns: Arc::new(columns) })
+    let unplaced = unplaced_after(&last.unplaced, scope, &draft, &listing);
+    Step::Store(Outcome { draft, stored_conflicts, conflicts, leavers, columns, unplaced })
+}
+
+fn unplaced_after(former: &Unplaced, scope: &Scope, draft: &Draft, listing: &Listing) -> Arc<Unplaced> {
+    let mut unplaced = former.clone();
+    unplaced.retain(|address, _| !scope.has(address));
+    for AddressRecord { address, person, .. } in draft.records.values() {
+        let account = person.marks.domain.clone().filter(|id| !listing.has_row_at(address, id));
+        let is_missing = !matches!(person.state, State::Vacant | State::Listed);
+        if is_missing || account.is_some() {
+            let description = if is_missing { person.describe() } else { Description::default() };
+            unplaced.insert(address.clone(), Traces { description, account });
+        }
+    }
+    Arc::new(unplaced)
 }
 
 /// False: an administrator has removed the person of an import's question, or has entered the waiting row by hand.
@@ -199,25 +296,6 @@ fn awaits_import(draft: &Draft, conflict: &IdentityConflict) -> bool {
     !is_entered
 }
 
-/// The addresses of the users whom the gateway's own accounts name.
-pub(super) fn account_addresses(book: &AccountBook) -> impl Iterator<Item = Address> {
-    book.accounts().iter().filter_map(|account| account.user.as_deref()).map(Address::of)
-}
-
-pub(super) fn phone_records(registry: &PersonRegistry) -> impl Iterator<Item = (Address, UserProfile)> {
-    let all = registry.0.load_all::<UserProfile>(user_profile::PREFIX).flatten();
-    all.map(|stored| (Address::of(stored.key.trim_start_matches(user_profile::PREFIX)), stored.value))
-}
-
-/// Gives favourites their present addresses. An untraceable person keeps the last one.
-fn follow_favourites(registry: &PersonRegistry, profile: &mut UserProfile) {
-    let before = profile.clone();
-    profile.follow_favourites(|person| match registry.address_of(person) {
-        None if registry.is_untraceable(person) => before.address_of_favourite(person),
-        address => address,
-    });
-}
-
 /// Returns the record of an address, which may have a holder. Adds a vacant one only if there is none.
 pub(super) fn add_vacant<'r>(address_records: &'r mut AddressRecords, address: &Address) -> &'r mut AddressRecord {
     address_records.entry(address.clone()).or_insert_with(|| AddressRecord::first(address.clone(), State::Vacant))
@@ -233,27 +311,29 @@ fn add_unchecked(address_records: &mut AddressRecords, address: Address, domain:
 }
 
 impl Survey {
-    fn new(registry: &PersonRegistry, book: &AccountBook, callers: &[String]) -> Self {
+    fn new(Attempt { registry, book, calls, last, .. }: &Attempt, scope: &Scope) -> Self {
         let mut address_records: AddressRecords =
-            registry.all().map(|address_record| (address_record.address.clone(), address_record)).collect();
+            scope.records().map(|record| (record.address.clone(), record)).collect();
         let stored: BTreeSet<Address> = address_records.keys().cloned().collect();
 
-        let mut named: Vec<Address> = account_addresses(book).collect();
+        let mut named =
+            Vec::from_iter(scope.accounts(book).filter_map(|account| account.user.as_deref()).map(Address::of));
         let mut with_access: BTreeSet<Address> = named.iter().cloned().collect();
-        for (address, phone) in phone_records(registry) {
-            if phone != phone.clone().left_behind() {
+        for (address, phone) in scope.profiles() {
+            if has_access(&phone) {
                 with_access.insert(address.clone());
             }
             add_unchecked(&mut address_records, address, phone.domain_owner());
             named.extend(phone.favourite_addresses().map(|(_, address)| address));
         }
-        for user in callers {
-            add_unchecked(&mut address_records, Address::of(user), None);
+        for address in scope.callers(calls) {
+            add_unchecked(&mut address_records, address, None);
         }
         // An account may be added before its person.
         for address in named {
             add_vacant(&mut address_records, &address);
         }
+        address_records.retain(|address, _| scope.has(address));
         // An unreadable record cannot be replaced, and the attempt would stop the review of all other people.
         let count = address_records.len();
         address_records.retain(|address, _| stored.contains(address) || !registry.is_unreadable(address));
@@ -268,7 +348,7 @@ impl Survey {
                 with_access.insert(address.clone());
             }
         }
-        Self { address_records, stored, page_users: PhonePageUsers(Arc::new(with_access)) }
+        Self { address_records, stored, page_users: last.page_users.after(scope, with_access) }
     }
 }
 
@@ -311,26 +391,24 @@ impl People {
     /// It adds to `decisions` those that the next attempt needs.
     pub(super) async fn compare(&self, decisions: &mut BTreeMap<PersonId, Decision>) -> Result<bool, ApiError> {
         self.registry.0.store().catch_up().await.map_err(ApiError::failed)?;
-        let (list, registry) = (self.list.clone(), self.registry.clone());
-        let book = self.accounts.load()?;
-        let callers = self.calls.users();
         let now_ms = self.clock.now().0;
-        let last = self.last_review.lock().clone();
-        let user_index = list.in_use().user_index.clone();
-        let given = decisions.clone();
-        let deciding = run_blocking(move || {
-            // The registry is read before the list. So the list is never older than a change that the other node has noted.
-            let survey = Survey::new(&registry, &book, &callers);
-            let was_whole = list.is_whole();
-            let step = next_step(&list, &registry, &survey, last, &given, now_ms);
-            let is_idle = survey.address_records.is_empty()
-                && matches!(&step, Step::Store(one) if one.conflicts == one.stored_conflicts);
-            (is_idle || (was_whole && list.is_whole())).then_some((survey, step))
-        });
-        let (survey, outcome) = match deciding.await {
+        let occasion = (now_ms / HOUR_MS, self.whole_reviews.load(Ordering::Relaxed));
+        let user_index = self.list.in_use().user_index.clone();
+        let attempt = Attempt {
+            list: self.list.clone(),
+            registry: self.registry.clone(),
+            tracker: self.tracker.clone(),
+            book: self.accounts.load()?,
+            calls: self.calls.clone(),
+            last: self.last_review.lock().clone(),
+            decisions: decisions.clone(),
+            occasion,
+            now_ms,
+        };
+        let (round, scope, survey, outcome) = match run_blocking(move || attempt.run()).await {
             None => return Ok(false),
-            Some((survey, Step::Store(outcome))) => (survey, outcome),
-            Some((_, Step::Revise(yielding))) => {
+            Some((round, scope, survey, Step::Store(outcome))) => (round, Arc::new(scope), survey, outcome),
+            Some((.., Step::Revise(yielding))) => {
                 source_rows::revise(&self.list, yielding.revisions).await.map_err(api_error)?;
                 self.last_review.lock().claimed.extend(yielding.claimed);
                 decisions.extend(yielding.decisions);
@@ -338,32 +416,46 @@ impl People {
             }
         };
 
-        let Outcome { draft, stored_conflicts, conflicts, leavers, columns } = outcome;
+        let has_questions = outcome.has_questions();
+        let Outcome { draft, stored_conflicts, conflicts, leavers, columns, unplaced } = outcome;
         let page_users = survey.page_users.clone();
         // New rows are masked before the registry changes, and released only afterwards.
         held_back::add_conflicts(&self.list, &stored_conflicts, &conflicts).await.map_err(api_error)?;
-        if !self.store_draft(survey, draft, leavers).await? {
-            return Ok(false);
-        }
+        let Some(stored) = self.store_draft(&scope, survey, draft, leavers).await? else { return Ok(false) };
         decisions.clear();
         held_back::remove_conflicts(&self.list, &stored_conflicts, &conflicts).await.map_err(api_error)?;
-        if !conflicts.is_empty() || !stored_conflicts.is_empty() {
+        if has_questions {
             self.list.rebuild().await;
         }
 
-        *self.last_review.lock() = LastReview {
-            page_users,
-            held_back: held_back(&conflicts),
-            list: Some(user_index),
-            claimed: BTreeSet::new(),
-            columns,
-        };
+        {
+            let mut last = self.last_review.lock();
+            *last = LastReview {
+                page_users,
+                held_back: held_back(&conflicts),
+                list: Some(user_index),
+                claimed: BTreeSet::new(),
+                columns,
+                unplaced,
+                occasion: conflicts.is_empty().then_some(occasion),
+                compared: last.compared.as_ref().zip(scope.addresses()).map(|(earlier, now)| earlier | now),
+            };
+        }
+        let tracker = self.tracker.clone();
+        run_blocking(move || tracker.finish(round, &stored)).await;
         self.forget_old_answers().await?;
         Ok(true)
     }
 
-    /// Stores the changed records, and updates the data that names their people. False: the other node was faster.
-    async fn store_draft(&self, mut survey: Survey, draft: Draft, leavers: Vec<Address>) -> Result<bool, ApiError> {
+    /// Stores the changed records, updates the data that names their people, and returns those records. `None`: the other
+    /// node was faster.
+    async fn store_draft(
+        &self,
+        scope: &Arc<Scope>,
+        mut survey: Survey,
+        draft: Draft,
+        leavers: Vec<Address>,
+    ) -> Result<Option<AddressRecords>, ApiError> {
         let Draft { records: mut next, linked, .. } = draft;
         let (registration, registry) = (self.registration.clone(), self.registry.clone());
         let (survey, next) = run_blocking(move || {
@@ -382,8 +474,8 @@ impl People {
         })
         .await;
 
-        self.name_people_in_accounts(&survey.address_records).await?;
-        self.name_people_in_records(&survey.address_records, &next).await?;
+        self.name_people_in_accounts(scope, &survey.address_records).await?;
+        self.name_people_in_records(scope, &survey.address_records, &next).await?;
         self.end_sign_ins_and_tokens(&leavers, |_| true, Comeback::Excluded).await?;
 
         for addresses in commits(next.keys().cloned(), linked) {
@@ -395,202 +487,18 @@ impl People {
             };
             match self.registry.0.edit_all(&Vec::from_iter(by_key.keys().cloned()), decide).await {
                 Ok(()) => {}
-                Err(EditError::Rejected(Outdated)) => return Ok(false),
+                Err(EditError::Rejected(Outdated)) => {
+                    // The scope may have lacked one of them.
+                    let tracker = self.tracker.clone();
+                    run_blocking(move || tracker.add_due(by_key.into_values())).await;
+                    return Ok(None);
+                }
                 Err(error) => return Err(ApiError::failed(error)),
             }
         }
 
-        self.move_accounts().await?;
-        self.move_records().await?;
-        Ok(true)
-    }
-
-    /// Gives each account that names no person the id of the holder of its address.
-    async fn name_people_in_accounts(&self, before: &AddressRecords) -> Result<(), ApiError> {
-        let book = self.accounts.load()?;
-        let mut named = Vec::new();
-        for account in book.accounts() {
-            if book.person_of(&account.name).is_none()
-                && let Some(user) = &account.user
-                && let Some(record) = before.get(&Address::of(user))
-                && matches!(record.person.state, State::Listed | State::Unchecked)
-            {
-                named.push((account.clone(), record.person.id.clone()));
-            }
-        }
-        self.change_accounts(named, |book, (account, person)| {
-            if book.account(&account.name).is_some_and(|present| present.user == account.user) {
-                book.name_person(&account.name, person.clone());
-            }
-        })
-        .await
-    }
-
-    /// Gives the phone page's records the ids of their people, if their holder or a favourite is about to leave.
-    pub(crate) async fn name_people_in_records(
-        &self,
-        before: &AddressRecords,
-        next: &AddressRecords,
-    ) -> Result<(), ApiError> {
-        let mut leaving: BTreeSet<Address> = BTreeSet::new();
-        for (address, record) in next {
-            let former = &before[address].person;
-            if former.state != State::Vacant && former.id != record.person.id {
-                leaving.insert(address.clone());
-            }
-        }
-        if leaving.is_empty() {
-            return Ok(());
-        }
-
-        let registry = self.registry.clone();
-        let concerned = run_blocking(move || {
-            let mut concerned: Vec<Address> = Vec::new();
-            for (address, phone) in phone_records(&registry) {
-                if leaving.contains(&address) || phone.favourite_addresses().any(|(_, other)| leaving.contains(&other))
-                {
-                    concerned.push(address);
-                }
-            }
-            concerned
-        });
-        let person_at = |address: &Address| before.get(address).map(|address_record| address_record.person.id.clone());
-        self.change_records(&concerned.await, |address, phone| phone.name_people(address, person_at)).await
-    }
-
-    async fn move_accounts(&self) -> Result<(), ApiError> {
-        let registry = self.registry.clone();
-        let book = self.accounts.load()?;
-        let moves = run_blocking(move || {
-            let mut moves: Vec<(String, PersonId, Option<Address>)> = Vec::new();
-            for account in book.accounts() {
-                let Some(person) = book.person_of(&account.name) else { continue };
-                let address = registry.address_of(person);
-                if address != account.user.as_deref().map(Address::of) && !registry.is_untraceable(person) {
-                    if address.is_none() {
-                        info!(account = account.name, "this account ends, because its person was removed");
-                    }
-                    moves.push((account.name.clone(), person.clone(), address));
-                }
-            }
-            moves
-        })
-        .await;
-
-        self.change_accounts(moves, |book, (name, person, address)| book.follow_person(name, person, address.as_ref()))
-            .await
-    }
-
-    /// Moves each record to its person's address, or removes it. Favourites follow their people.
-    async fn move_records(&self) -> Result<(), ApiError> {
-        let registry = self.registry.clone();
-        let (arrivals, outdated) = run_blocking(move || {
-            let mut arrivals = BTreeMap::new();
-            let mut outdated = Vec::new();
-            for (address, phone) in phone_records(&registry) {
-                if registry.is_unreadable(&address)
-                    || phone.person.as_ref().is_some_and(|person| registry.is_untraceable(person))
-                {
-                    continue;
-                }
-                let mut current = registry.own_record(&address, phone.clone());
-                follow_favourites(&registry, &mut current);
-                if current != phone {
-                    outdated.push(address.clone());
-                }
-                if let Some(person) = &phone.person
-                    && let Some(home) = registry.address_of(person)
-                    && home != address
-                {
-                    arrivals.insert(home, phone);
-                }
-            }
-            (arrivals, outdated)
-        })
-        .await;
-        // The arrivals come first, so an interruption loses no record.
-        let others = outdated.into_iter().filter(|address| !arrivals.contains_key(address));
-        let addresses: Vec<Address> = arrivals.keys().cloned().chain(others).collect();
-        self.change_records(&addresses, |address, phone| {
-            match arrivals.get(address) {
-                Some(arrival) if arrival.person != phone.person => *phone = arrival.clone(),
-                _ => *phone = self.registry.own_record(address, std::mem::take(phone)),
-            }
-            follow_favourites(&self.registry, phone);
-        })
-        .await
-    }
-
-    pub(crate) async fn change_accounts<T: Clone + Send + Sync + 'static>(
-        &self,
-        changes: Vec<T>,
-        apply: fn(&mut AccountBook, &T),
-    ) -> Result<(), ApiError> {
-        for some in changes.chunks(BATCH).map(<[T]>::to_vec).collect::<Vec<_>>() {
-            let change = move |book: &mut AccountBook| {
-                for one in &some {
-                    apply(book, one);
-                }
-                Ok(())
-            };
-            self.accounts.change(change).await?;
-        }
-        Ok(())
-    }
-
-    pub(super) async fn change_records(
-        &self,
-        addresses: &[Address],
-        change: impl Fn(&Address, &mut UserProfile) + Sync,
-    ) -> Result<(), ApiError> {
-        for some in addresses.chunks(BATCH) {
-            let keys: Vec<Arc<str>> = some.iter().map(|address| user_profile::key(address.as_str()).into()).collect();
-            let decide = |key: &str, stored: Option<&UserProfile>| {
-                let mut phone = stored.cloned().unwrap_or_default();
-                change(&Address::of(key.trim_start_matches(user_profile::PREFIX)), &mut phone);
-                Ok::<_, !>(if phone == UserProfile::default() { Edit::Remove } else { Edit::Put(phone) })
-            };
-            self.registry.0.edit_all(&keys, decide).await.map_err(ApiError::failed)?;
-        }
-        Ok(())
-    }
-}
-
-// Notices that a whole column of keys has changed in the users file, of whose people the registry knows only a few.
-//
-// A value counts as replaced if it has gone and another one has come. Rows that are only added or only removed do not count.
-
-/// The sorted hashes of the addresses and of the employee ids in the users file.
-#[derive(Default)]
-pub(super) struct Columns([Vec<u64>; 2]);
-
-impl Columns {
-    pub fn read(list: &UserList) -> Self {
-        let mut columns = Self::default();
-        for SourceRow { user, employee_id, .. } in source_rows::read_from(list, Source::File) {
-            let cells = [user.appearance.sip, employee_id.unwrap_or_default()];
-            for (column, cell) in columns.0.iter_mut().zip(cells).filter(|(_, cell)| !cell.is_empty()) {
-                column.push(fingerprint(cell.as_bytes()));
-            }
-        }
-        for column in &mut columns.0 {
-            column.sort_unstable();
-            column.dedup();
-        }
-        columns
-    }
-
-    pub fn people_count(&self) -> usize {
-        self.0[0].len()
-    }
-
-    /// The most values that `next` has replaced in one column.
-    pub fn replaced_in(&self, next: &Self) -> usize {
-        let mut most = 0;
-        for (before, now) in self.0.iter().zip(&next.0) {
-            let kept = before.iter().filter(|hash| now.binary_search(hash).is_ok()).count();
-            most = most.max(before.len().min(now.len()) - kept);
-        }
-        most
+        self.move_accounts(scope).await?;
+        self.move_records(scope).await?;
+        Ok(Some(next))
     }
 }

@@ -14,13 +14,15 @@ use lyncpin_core::people::person_id::Address;
 use lyncpin_http::ApiError;
 use lyncpin_node::actor::user_profile;
 use lyncpin_node::runtime::run_blocking;
+use lyncpin_node::store::part_of;
 use parking_lot::Mutex;
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::People;
 use super::machine::AddressRecord;
-use super::records::{PREFIX, PersonRegistry};
+use super::records::PersonRegistry;
+use super::tracker::Tracker;
 use crate::accounts::phone_problem::PageRefusal;
 
 /// The most names in the alert.
@@ -86,17 +88,17 @@ struct BoundNames {
 }
 
 impl BoundNames {
-    /// Reads every record.
-    fn read(registry: &PersonRegistry) -> Self {
+    fn read(registry: &PersonRegistry, tracker: &Tracker) -> Self {
         let mut names = Self::default();
-        for loaded in registry.0.load_partial::<AddressRecord, AddressRecord>(PREFIX) {
-            let AddressRecord { address, person: registered, ended_names, .. } = match loaded {
-                Ok(loaded) => loaded.value,
-                Err(error) => {
-                    names.unreadable.push(error.key);
-                    continue;
-                }
-            };
+        for record in tracker.with_names().iter().filter_map(|key| registry.0.store().read(key)) {
+            let AddressRecord { address, person: registered, ended_names, .. } =
+                match part_of::<AddressRecord, _>(&record) {
+                    Ok(record) => record,
+                    Err(error) => {
+                        names.unreadable.push(error.key);
+                        continue;
+                    }
+                };
             let own = registered.names_in_settings.into_iter().filter(|(_, person)| *person == registered.id);
             names.bound.extend(own.map(|(name, _)| (name, address.clone())));
             names.ended.extend(ended_names.into_iter().map(|name| (name, address.clone())));
@@ -108,8 +110,8 @@ impl BoundNames {
 impl People {
     /// Binds new names, and publishes the front desk. False: the registry has changed, so the review must be repeated.
     pub(super) async fn review_rights(&self) -> Result<bool, ApiError> {
-        let registry = self.registry.clone();
-        let BoundNames { bound, ended, unreadable } = run_blocking(move || BoundNames::read(&registry)).await;
+        let (registry, tracker) = (self.registry.clone(), self.tracker.clone());
+        let BoundNames { bound, ended, unreadable } = run_blocking(move || BoundNames::read(&registry, &tracker)).await;
         let list = self.list.in_use();
         let is_listed = |address: &Address| list.user_index.appearances_of(address.as_str()).next().is_some();
         for (name, address) in bound.iter().filter(|(name, _)| !self.rights.names.contains(*name)) {

@@ -95,7 +95,7 @@ impl People {
         let addresses: BTreeSet<Address> = answered.iter().map(|(conflict, _)| conflict.address.clone()).collect();
         let mut entries = self.entries_at(addresses).await;
         let mut accounts: BTreeMap<Address, Vec<Account>> = BTreeMap::new();
-        for account in self.accounts.load()?.accounts() {
+        for account in self.accounts.load()?.sorted_accounts() {
             if let Some(user) = &account.user {
                 accounts.entry(Address::of(user)).or_default().push(account.clone());
             }

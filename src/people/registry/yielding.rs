@@ -15,13 +15,13 @@ use lyncpin_core::people::user_list::Source;
 use super::machine::{RegisteredPerson, State};
 use super::moves::{Decision, Draft};
 use super::review::Context;
+use super::scope::Scope;
 use crate::files::is_generated;
 use crate::identity::{
     Description, Extent, IdentityConflict, InheritedData, MatchResult, Person, Resemblances, Rows, WithoutRow, compare,
 };
-use crate::user_list::UserList;
 use crate::user_list::import::is_same_line;
-use crate::user_list::source_rows::{self, SourceRow};
+use crate::user_list::source_rows::SourceRow;
 
 /// Rows grouped by their SIP address.
 type RowsByAddress = BTreeMap<Address, Vec<SourceRow>>;
@@ -38,8 +38,8 @@ pub(super) struct Yielding {
     pub conflicts: Vec<IdentityConflict>,
 }
 
-fn other_sources(list: &UserList) -> impl Iterator<Item = SourceRow> {
-    source_rows::read_from(list, Source::File).chain(source_rows::read_from(list, Source::ActiveDirectory))
+fn other_sources(scope: &Scope) -> impl Iterator<Item = SourceRow> {
+    scope.rows_from(Source::File).chain(scope.rows_from(Source::ActiveDirectory))
 }
 
 fn describe(rows: &[SourceRow]) -> Description {
@@ -51,24 +51,24 @@ fn describe(rows: &[SourceRow]) -> Description {
 }
 
 /// The rows of the other sources that share a fact with a manual user, and the entries of those people.
-fn similar_rows(list: &UserList) -> (RowsByAddress, RowsByAddress) {
+fn similar_rows(scope: &Scope) -> (RowsByAddress, RowsByAddress) {
     let (mut manual, mut others) = (RowsByAddress::new(), RowsByAddress::new());
-    if source_rows::manual_rows(list).next().is_none() || other_sources(list).next().is_none() {
+    if scope.rows_from(Source::Manual).next().is_none() || other_sources(scope).next().is_none() {
         return (manual, others);
     }
     let mut addresses = Vec::new();
-    let similar = Resemblances::new(source_rows::manual_rows(list).enumerate().map(|(at, entry)| {
+    let similar = Resemblances::new(scope.rows_from(Source::Manual).enumerate().map(|(at, entry)| {
         addresses.push(entry.address());
         (at, Description { address: Some(entry.address()), ..entry.description() })
     }));
-    for row in other_sources(list) {
+    for row in other_sources(scope) {
         let found = similar.find(&Description { address: Some(row.address()), ..row.description() });
         if !found.is_empty() {
             manual.extend(found.into_iter().map(|at| (addresses[at].clone(), Vec::new())));
             others.entry(row.address()).or_default().push(row);
         }
     }
-    for entry in source_rows::manual_rows(list) {
+    for entry in scope.rows_from(Source::Manual) {
         if let Some(entries) = manual.get_mut(&entry.address()) {
             entries.push(entry);
         }
@@ -160,8 +160,8 @@ fn yielding_person(
 }
 
 impl Yielding {
-    pub fn find(list: &UserList, context: &Context, draft: &Draft) -> Self {
-        let (manual, others) = similar_rows(list);
+    pub fn find(scope: &Scope, context: &Context, draft: &Draft) -> Self {
+        let (manual, others) = similar_rows(scope);
         let mut people = Vec::new();
         for (address, entries) in &manual {
             people.extend(yielding_person(entries, others.get(address), context, draft));
@@ -182,7 +182,7 @@ impl Yielding {
             }
         }
 
-        let manual_count = list.in_use().counts.get(&Source::Manual).copied().unwrap_or_default();
+        let manual_count = scope.list.in_use().counts.get(&Source::Manual).copied().unwrap_or_default();
         let comparison = compare(&people, &rows, Extent { people_count: manual_count, changed_count: 0 });
         let mut yielding = Self::default();
         for (person, result) in people.iter().zip(&comparison.results) {

@@ -13,21 +13,19 @@ use lyncpin_node::store::{Record, Unreadable, part_of};
 
 use super::file_source::{LocalFile, source_users, source_users_of};
 use super::held_back::{self, CONFLICTS, Mask};
-use super::index::Index;
+use super::index::{Index, user_in};
 use super::list::{InUse, UserList};
-use super::records::{Bucket, Head, MANUAL, ManualUser, OutlineOfBucket, OutlineOfUser, SourceUser, head_key, prefix};
+use super::records::{Bucket, Head, ManualUser, OutlineOfBucket, OutlineOfUser, SourceUser, head_key, source_of};
 use super::source_rows::{self, SourceRow};
-use crate::files::{UserIndex, digest};
-
-/// Records, and users, that are merged by themselves after a change. If there are more, all users are merged.
-const CHANGES_MAX: usize = 256;
+use crate::files::{FileUsers, UserIndex, digest};
 
 /// The sources of a list. If they are the same, so is the list.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Basis {
-    records: Contents,
-    /// Digest of this node's file, and whether its users count.
-    file: Option<(u64, bool)>,
+    /// The revision of the [index](super::index).
+    pub revision: u64,
+    /// The list is that of this node's file, whose entries have no places.
+    is_file: bool,
     conflicts: Contents,
     pub mask: Arc<Mask>,
 }
@@ -38,6 +36,12 @@ pub struct ListedEntry {
     pub user: ListedUser,
     /// For a change of the entry; 0: it cannot be changed here.
     pub revision: u64,
+}
+
+impl From<SourceRow> for ListedEntry {
+    fn from(SourceRow { source, user, revision, .. }: SourceRow) -> Self {
+        Self { source, user, revision }
+    }
 }
 
 impl UserList {
@@ -77,57 +81,40 @@ impl UserList {
 
     /// `None`: nothing has changed since `previous`.
     pub(super) fn build(&self, previous: &InUse) -> Option<InUse> {
-        let node_file = self.local_file();
-        let local_file_counts = self.counts(&node_file);
-        let store = self.records().store();
-        let mut records = [store.scan(MANUAL), store.scan(&prefix(Source::ActiveDirectory))].concat();
-        let has_others = !records.is_empty();
-        if !local_file_counts {
-            records.extend(store.scan(&prefix(Source::File)));
-        }
-
-        let conflicts = Contents::of(&store.scan(CONFLICTS));
+        let conflicts = Contents::of(&self.records().store().scan(CONFLICTS));
         let mask = if conflicts == previous.basis.conflicts {
             previous.basis.mask.clone()
         } else {
             Arc::new(Mask::new(&held_back::conflicts(self.records())))
         };
-        let file = Some((node_file.digest, local_file_counts));
-        let basis = Basis { records: Contents::of(&records), file, conflicts, mask };
+        let mut index = self.index();
+        let file = index.local_users();
+        let is_file = file.is_some() && mask.is_empty() && index.records().next().is_none();
+        let basis = Basis { revision: index.revision(), is_file, conflicts, mask };
         if basis == previous.basis {
             return None;
         }
-
-        let mut index = self.index.lock();
-        if local_file_counts && !has_others && basis.mask.is_empty() {
-            index.clear();
-            let user_list = node_file.users.user_index;
-            let counts = BTreeMap::from([(Source::File, user_list.len())]);
-            return Some(InUse::new(user_list, counts, basis));
+        if let Some(file) = file.as_ref().filter(|_| is_file) {
+            let counts = BTreeMap::from([(Source::File, file.user_index.len())]);
+            return Some(InUse::new(file.user_index.clone(), counts, basis));
         }
 
-        let node_file = local_file_counts.then_some(&node_file);
-        let is_unmasked = basis.mask.is_empty() && previous.basis.mask.is_empty();
-        let is_comparable = is_unmasked && !index.is_empty() && basis.file == previous.basis.file;
-        if is_comparable && let Some(next) = self.updated(previous, &records, node_file, &mut index) {
+        let is_comparable = basis.mask.is_empty() && previous.basis.mask.is_empty() && !previous.basis.is_file;
+        if is_comparable && let Some(next) = self.updated(previous, &mut index) {
             return Some(InUse { basis, ..next });
         }
-        let next = self.merged(&records, node_file, &basis.mask, &mut index)?;
+        let records = Vec::from_iter(index.records().cloned());
+        drop(index);
+        let next = self.merged(&records, file, &basis.mask)?;
         Some(InUse { basis, ..next })
     }
 
-    /// Merges all entries. `file`: this node's file, if its users count.
-    fn merged(&self, records: &[Record], file: Option<&LocalFile>, mask: &Mask, index: &mut Index) -> Option<InUse> {
-        index.clear();
-        let mut entries = Vec::new();
-        for record in records {
-            let mut in_record = self.entries_in(record);
-            in_record.retain(|entry| !mask.hides(entry.source, &entry.appearance.sip));
-            index.put(record, &in_record);
-            entries.extend(in_record);
-        }
+    /// Merges all entries. `file`: the users of this node's file, if they count.
+    fn merged(&self, records: &[Record], file: Option<FileUsers>, mask: &Mask) -> Option<InUse> {
+        let mut entries = Vec::from_iter(records.iter().flat_map(|record| self.entries_in(record)));
+        entries.retain(|entry| !mask.hides(entry.source, &entry.appearance.sip));
         if let Some(file) = file {
-            for row in source_users(file.users.clone()) {
+            for row in source_users(file) {
                 if !mask.hides(Source::File, &row.user.appearance.sip) {
                     entries.push(self.source_entry(Source::File, row));
                 }
@@ -151,7 +138,6 @@ impl UserList {
                 Some(InUse { conflicts, conflicts_count, read, ..next })
             }
             Err(faults) => {
-                index.clear();
                 tracing::error!(faults = faults.len(), first = ?faults.first(), "the users stay as they were: a bug");
                 None
             }
@@ -159,44 +145,17 @@ impl UserList {
     }
 
     /// Merges only the users whose entries have changed since `previous`. `None`: all must be merged.
-    fn updated(
-        &self,
-        previous: &InUse,
-        records: &[Record],
-        file: Option<&LocalFile>,
-        index: &mut Index,
-    ) -> Option<InUse> {
-        let (changed, gone) = index.changes(records);
+    fn updated(&self, previous: &InUse, index: &mut Index) -> Option<InUse> {
         // Of many conflicts, only the first are known.
-        if changed.len() + gone.len() > CHANGES_MAX || previous.conflicts.len() < previous.conflicts_count {
+        if previous.conflicts.len() < previous.conflicts_count {
             return None;
         }
-
-        let mut users = BTreeSet::new();
-        let mut known = BTreeMap::new();
-        for record in changed {
-            let entries = self.entries_in(record);
-            users.extend(index.put(record, &entries));
-            known.insert(record.key.clone(), entries);
-        }
-        for key in &gone {
-            users.extend(index.remove(key));
-        }
-        if users.len() > CHANGES_MAX {
-            return None;
-        }
-
-        // Other sources may have these users, too.
-        for key in index.records_of(&users) {
-            known.entry(key).or_insert_with_key(|key| self.stored_entries(key));
-        }
-
-        let read = known.values().map(Vec::len).sum();
-        let mut entries = Vec::from_iter(known.into_values().flatten().filter(|entry| users.contains(&entry.user())));
-        if let Some(file) = file {
-            for row in source_users_of(&file.users, &users) {
-                entries.push(self.source_entry(Source::File, row));
-            }
+        let users: BTreeSet<u64> = index.changed_rows(previous.basis.revision)?.map(user_in).collect();
+        let mut entries = Vec::from_iter(index.records_of(&users).iter().flat_map(|record| self.entries_in(record)));
+        let read = entries.len();
+        entries.retain(|entry| users.contains(&entry.user()));
+        for row in index.local_users().iter().flat_map(|file| source_users_of(file, &users)) {
+            entries.push(self.source_entry(Source::File, row));
         }
         let merged = merge(entries);
 
@@ -234,18 +193,9 @@ impl UserList {
         })
     }
 
-    fn stored_entries(&self, key: &str) -> Vec<SourceEntry> {
-        let Some(record) = self.records().store().read(key) else { return Vec::new() };
-        self.entries_in(&record)
-    }
-
     /// The entries of a record, as far as a sign-in needs them. An unreadable record costs its own users only.
     fn entries_in(&self, record: &Record) -> Vec<SourceEntry> {
-        let source = match &*record.key {
-            key if key.starts_with(MANUAL) => Source::Manual,
-            key if key.starts_with(&prefix(Source::File)) => Source::File,
-            _ => Source::ActiveDirectory,
-        };
+        let Some(source) = source_of(&record.key) else { return Vec::new() };
         let users = match source {
             Source::Manual => part_of::<ManualUser, OutlineOfUser>(record).map(|manual| vec![manual]),
             _ => part_of::<Bucket, OutlineOfBucket>(record).map(|bucket| bucket.users),
@@ -267,7 +217,7 @@ impl UserList {
     /// Every entry of every source, also those that are overridden, but none that waits for an answer. Reads every
     /// record: call it on a thread that serves no session.
     pub fn entries(&self) -> impl Iterator<Item = ListedEntry> {
-        source_rows::masked(self).map(|SourceRow { source, user, revision, .. }| ListedEntry { source, user, revision })
+        source_rows::masked(self).map(ListedEntry::from)
     }
 }
 

@@ -5,6 +5,7 @@ use std::future::pending;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use lyncpin_cluster::runtime::polls;
 use lyncpin_config::{Config, Diagnostic};
 use lyncpin_core::alert::{Alert, AlertKind};
 use lyncpin_core::numbers::dial_plan::DialPlan;
@@ -36,6 +37,11 @@ use crate::phone_book::phone_states::PhoneStates;
 /// The longest time that an answer waits for the merged list. Only a large import takes longer.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(5);
 
+/// The phone page shows the states of colleagues as they were read last.
+const STATES_FOR_PAGES_EVERY: Duration = Duration::from_millis(250);
+/// A list of sessions reads the changes since then itself.
+const STATES_EVERY: Duration = Duration::from_secs(5);
+
 /// Returns the known presences in Lync, by address: `alice@contoso.com` in lower case.
 pub(crate) type Presences = Box<dyn Fn(&Records) -> BTreeMap<Arc<str>, LyncPresence> + Send + Sync>;
 
@@ -58,6 +64,7 @@ impl Feature for Users {
         vec![
             ChildSpec::task("users", self.clone(), Self::follow_file),
             ChildSpec::task("user_list", self.clone(), Self::follow_list),
+            ChildSpec::task("phone_states", self.clone(), Self::follow_states),
             ChildSpec::task("contacts", self.contacts.clone(), Contacts::follow),
             ChildSpec::task("active_directory", self.clone(), poll::follow),
         ]
@@ -165,6 +172,16 @@ impl Users {
             () = self.list.follow(|| self.use_list()) => {}
             () = publishing => {}
             () = self.list.keep_phone_book() => {}
+        }
+    }
+
+    async fn follow_states(self: Arc<Self>) -> ! {
+        let pause = if self.config.phone_page.is_on() { STATES_FOR_PAGES_EVERY } else { STATES_EVERY };
+        loop {
+            let users = self.clone();
+            // Err: it has panicked. The former states stay in use.
+            let _ = spawn_blocking(move || users.states.refresh(&users.node.records)).await;
+            polls::pause(pause).await;
         }
     }
 

@@ -8,8 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_core::people::user_index::{Appearance, AppearanceRef, address_of_record, user_hash};
-use lyncpin_core::people::user_list::{ListedUser, Person, Source};
+use lyncpin_core::people::user_index::{Appearance, address_of_record, user_hash};
+use lyncpin_core::people::user_list::{ListedUser, Source};
 use lyncpin_node::store::site::Edit;
 
 use super::records::{Bucket, Head, SourceUser, head_key, prefix, stable_hash};
@@ -224,19 +224,23 @@ pub(super) fn source_users(users: FileUsers) -> impl Iterator<Item = SourceUser>
     })
 }
 
-/// The entries of a users file for some users only ([`lyncpin_core::people::user_index::user_hash`]), without their names.
+/// The entries of a users file for some users only ([`user_hash`]), each with its row. They lack their ranks.
+pub(super) fn file_rows_of<'f>(
+    file: &'f FileUsers,
+    users: &'f BTreeSet<u64>,
+) -> impl Iterator<Item = (u32, SourceUser)> {
+    users.iter().flat_map(|user| file.user_index.rows_of(*user).into_iter().enumerate()).map(|(n, row)| {
+        let appearance = Appearance::from(file.user_index.view(row));
+        let user = ListedUser { id: nth_id(&appearance.sip, n), appearance, person: file.people.get(row as usize) };
+        (row, SourceUser { user, rank: 0, employee_id: file.employee_id(row as usize) })
+    })
+}
+
+/// The same with their ranks.
 pub(super) fn source_users_of(file: &FileUsers, users: &BTreeSet<u64>) -> Vec<SourceUser> {
-    let of_user = |user: &u64| file.user_index.ranked_entries_of(*user).into_iter().enumerate();
-    let one = |(n, (rank, entry)): (usize, (usize, AppearanceRef<'_>))| {
-        let id = nth_id(entry.sip, n);
-        let appearance = Appearance::from(entry);
-        SourceUser {
-            user: ListedUser { id, appearance, person: Person::default() },
-            rank: rank as u32,
-            employee_id: None,
-        }
-    };
-    users.iter().flat_map(of_user).map(one).collect()
+    file_rows_of(file, users)
+        .map(|(row, one)| SourceUser { rank: file.user_index.rank_of(row) as u32, ..one })
+        .collect()
 }
 
 /// `file:alice@contoso.com`, then `file:alice@contoso.com#2`. `n`: from 0.

@@ -14,6 +14,7 @@ use lyncpin_node::store::{RecordBody, Records};
 use lyncpin_protocol::sip::transaction::fingerprint;
 
 use super::manual_users::BATCH;
+use super::source_rows::SourceRow;
 use super::{UserList, UserRefused};
 use crate::identity::IdentityConflict;
 
@@ -46,6 +47,10 @@ impl Mask {
 
     pub(crate) fn is_empty(&self) -> bool {
         self.hidden.is_empty() && self.kept.is_empty()
+    }
+
+    pub(crate) fn kept_rows(&self) -> impl Iterator<Item = SourceRow> {
+        self.kept.iter().map(|user| SourceRow::new(Source::File, user.clone(), None))
     }
 
     pub fn hides(&self, source: Source, sip: &str) -> bool {

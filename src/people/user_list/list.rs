@@ -1,6 +1,6 @@
 //! The list in use on this node.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
@@ -9,7 +9,6 @@ use futures_util::future::join_all;
 use lyncpin_config::Config;
 use lyncpin_core::numbers::dial_plan::DialPlan;
 use lyncpin_core::people::person_id::Address;
-use lyncpin_core::people::phone_book::PhoneBook;
 use lyncpin_core::people::user_index::{AppearanceRef, user_hash};
 use lyncpin_core::people::user_list::{Conflict, Source};
 use lyncpin_node::clock::Clock;
@@ -23,11 +22,14 @@ use tokio::sync::Notify;
 use super::UserRefused;
 use super::builder::Basis;
 use super::file_source::{FileRead, LocalFile};
+use super::import::progress::Progress;
 use super::index::Index;
-use super::records::{Bucket, Outline, OutlineOfBucket, PREFIX, bucket_key, head_key, prefix};
+use super::records::{Bucket, Outline, OutlineOfBucket, PREFIX, bucket_key, head_key};
 use super::sources::Compared;
+use crate::contacts::search::EnteredContacts;
 use crate::files::{FileUsers, UserIndex, digest};
-use crate::phone_book::{BookSlot, PhoneNames};
+use crate::phone_book::BookSlot;
+use crate::phone_book::phone_names::PhoneNames;
 
 /// Changes that arrive within this time are merged together.
 const BURST: Duration = Duration::from_millis(100);
@@ -51,12 +53,14 @@ pub struct UserList {
     pub(super) building: tokio::sync::Mutex<()>,
     /// Locked while a batch of [`Self::edit_many`] is written.
     batch_lock: tokio::sync::Mutex<()>,
-    /// The users of each record in the list in use. Empty: the list has the users of this node's file only.
-    pub(crate) index: Mutex<Index>,
+    /// See [`Self::index`].
+    pub(super) index: Mutex<Index>,
     pub(super) compared: Compared,
     /// This node's file has changed.
     pub(super) file_changed: Notify,
     pub(crate) book: BookSlot,
+    pub(crate) entered_contacts: EnteredContacts,
+    pub(crate) progress: Progress,
     pub(crate) phone_names: PhoneNames,
     /// For the numbers of entered contacts. The running node sets it.
     pub(crate) dial_plan: OnceLock<Arc<DialPlan>>,
@@ -155,6 +159,8 @@ impl UserList {
             compared: Default::default(),
             file_changed: Notify::new(),
             book: BookSlot::default(),
+            entered_contacts: EnteredContacts::default(),
+            progress: Progress::default(),
             phone_names: PhoneNames::default(),
             dial_plan: OnceLock::new(),
         })
@@ -273,6 +279,7 @@ impl UserList {
             for written in join_all(writing).await {
                 written?;
             }
+            self.progress.advance(some.len());
         }
         Ok(())
     }
@@ -316,55 +323,26 @@ impl UserList {
     }
 
     /// The objectGUID of the account that is listed with this address, also if another source overrules its entry.
-    /// Waits while the list is merged: call it on a thread that serves no session.
+    /// Call it on a thread that serves no session.
     pub fn account_of(&self, user: &str) -> Option<String> {
-        let user = user_hash(user)?;
-        let keys = self.index.lock().records_under(&prefix(Source::ActiveDirectory), user);
-        let records = keys.iter().filter_map(|key| self.accounts_in(key).ok());
-        records.flatten().find(|listed| user_hash(&listed.appearance.sip) == Some(user)).map(|listed| listed.id)
+        let rows = self.index().rows_of(&BTreeSet::from([user_hash(user)?]));
+        let mask = self.in_use().basis.mask.clone();
+        let account = rows.into_iter().find(|row| row.source == Source::ActiveDirectory)?;
+        (!mask.hides(account.source, user)).then_some(account.user.id)
+    }
+
+    /// The address at which the account with this objectGUID is listed.
+    pub(crate) fn address_of_account(&self, account: &str) -> Option<Address> {
+        let listed = self.accounts_in(&bucket_key(Source::ActiveDirectory, account)).ok()?;
+        listed.iter().find(|listed| listed.id == account).map(|listed| Address::of(&listed.appearance.sip))
     }
 
     pub fn has_account(&self, account: &str) -> bool {
-        let listed = self.accounts_in(&bucket_key(Source::ActiveDirectory, account)).unwrap_or_default();
-        listed.iter().any(|listed| listed.id == account)
+        self.address_of_account(account).is_some()
     }
 
     fn accounts_in(&self, key: &str) -> Result<Vec<Outline>, Unreadable> {
         let Some(record) = self.records().store().read(key) else { return Ok(Vec::new()) };
         Ok(part_of::<Bucket, OutlineOfBucket>(&record)?.users.into_iter().map(|one| one.user).collect())
-    }
-}
-
-// The names that addresses have recently lost. A call or a session may end after its person was replaced or removed.
-
-/// A name is dropped with the first change of the phone book after this time.
-const AGE_MS_MAX: u64 = 24 * 3_600_000;
-
-/// Each name with the time at which it ended, oldest first.
-#[derive(Clone, Default)]
-pub(crate) struct FormerNames(BTreeMap<Address, Vec<(u64, String)>>);
-
-impl FormerNames {
-    /// Adds the names that end because one phone book replaces another.
-    pub fn after(&self, before: &PhoneBook, now: &PhoneBook, now_ms: u64) -> Self {
-        let mut all = self.0.clone();
-        all.retain(|_, names| {
-            names.retain(|(until_ms, _)| now_ms.saturating_sub(*until_ms) < AGE_MS_MAX);
-            !names.is_empty()
-        });
-        for user in before.users_around("").into_iter().flatten().map(|user| before.contact_at(*user)) {
-            if let Some(name) = before.name_of(&user.sip)
-                && now.name_of(&user.sip) != Some(name)
-            {
-                all.entry(Address::of(&user.sip)).or_default().push((now_ms, name.to_owned()));
-            }
-        }
-        Self(all)
-    }
-
-    /// `None`: the name has not changed since then.
-    pub fn name_at(&self, user: &str, at_ms: u64) -> Option<&str> {
-        let (_, name) = self.0.get(&Address::of(user))?.iter().find(|(until_ms, _)| at_ms < *until_ms)?;
-        Some(name)
     }
 }

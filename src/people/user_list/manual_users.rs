@@ -104,7 +104,7 @@ impl UserList {
         if let Some(fault) = fault_of(&user) {
             return Err(UserRefused::Faulty(vec![FaultyUser { row: 1, sip: user.appearance.sip, fault }]));
         }
-        if expected == 0 && self.records().store().scan(MANUAL).len() >= USERS_MAX {
+        if expected == 0 && self.in_use().counts.get(&Source::Manual) >= Some(&USERS_MAX) {
             return Err(UserRefused::TooMany);
         }
         if expected != 0 && self.is_typed_over(&user, expected).await? {
@@ -227,6 +227,7 @@ impl UserList {
 
         // Merging a half-written import would only take memory beside it.
         let _no_merge = self.building.lock().await;
+        self.progress.begin_storing(to_write.len() + to_remove.len());
         // In parts, so that the memory of the written users is free for their records.
         while !to_write.is_empty() {
             let some = to_write.split_off(to_write.len().saturating_sub(PART));

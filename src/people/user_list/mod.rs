@@ -27,7 +27,7 @@ pub mod feature;
 mod file_source;
 pub mod held_back;
 pub mod import;
-mod index;
+pub(crate) mod index;
 pub(crate) mod leavers;
 pub(crate) mod list;
 pub mod machine;

@@ -144,6 +144,12 @@ pub(super) fn prefix(source: Source) -> String {
     format!("{PREFIX}{}/", folder(source))
 }
 
+/// The source whose rows a record has.
+pub(super) fn source_of(key: &str) -> Option<Source> {
+    let (name, _) = key.strip_prefix(PREFIX)?.split_once('/')?;
+    [Source::Manual, Source::File, Source::ActiveDirectory].into_iter().find(|source| folder(*source) == name)
+}
+
 pub(super) fn head_key(source: Source) -> String {
     format!("{PREFIX}head/{}", folder(source))
 }

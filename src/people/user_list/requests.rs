@@ -1,13 +1,14 @@
 //! The administrators' requests that read and change the user list.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
 use lyncpin_core::alert::{Alert, AlertKind};
-use lyncpin_core::people::phone_book::{Search, sort_key};
+use lyncpin_core::people::phone_book::Search;
 use lyncpin_core::people::user_index::{Appearance, Fault, USERS_MAX, user_hash};
 use lyncpin_core::people::user_list::{ListedUser, Person, Source};
-use lyncpin_core::sort_order::SortOrder;
+use lyncpin_core::sort_order::{SortOrder, first_page};
 use lyncpin_http::{ApiError, Backend, Done, Refusal, is_masked_id};
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::store::site::EditError;
@@ -15,9 +16,10 @@ use lyncpin_node::store::{CommitRefused, Loaded, Unreadable};
 
 use super::alerts::users_file_alert;
 use super::feature::Users;
+use super::index::RowSummary;
 use super::records::{ManualUser, manual_key};
 use super::view::{ListedUserView, UserColumn, UserSourceView};
-use super::{Head, InUse, ListedEntry, SourceTrouble, UserList};
+use super::{Head, InUse, ListedEntry, SourceTrouble, UserList, source_rows};
 
 /// Entries of one response that are checked for a shared phone. An export needs no such note.
 const CHECKED_MAX: usize = 1_000;
@@ -33,33 +35,6 @@ pub(crate) fn source_alerts(users: &UserList) -> Vec<Alert> {
             vec![view(&format!("Active Directory cannot be read, its last {count} users stay in use"), failure)]
         }
         None => gaps.into_iter().map(|gap| view("Active Directory", gap)).collect(),
-    }
-}
-
-/// `like`: in lower case. Names are found as in the phone book: `weiss zoe` finds "Weiß, Zoë".
-fn is_like(user: &ListedUser, like: &str, names: &Search) -> bool {
-    let appearance = &user.appearance;
-    let name = &user.person.name;
-    let texts = [&appearance.sip, &appearance.line, &appearance.device, name];
-    like.is_empty() || texts.into_iter().any(|text| text.to_lowercase().contains(like)) || names.finds_name(name)
-}
-
-/// In the wanted order, then in that of addresses.
-fn sort(entries: &mut [ListedEntry], order: Option<SortOrder<UserColumn>>) {
-    entries.sort_by_cached_key(|entry| {
-        let address = entry.user.appearance.sip.to_lowercase();
-        (order.map(|order| order.place(key(entry, order.column))), address, entry.source, entry.user.id.clone())
-    });
-}
-
-/// An entry's value in a column, in the form in which it is compared.
-fn key(entry: &ListedEntry, column: UserColumn) -> Option<String> {
-    let ListedUser { appearance, person, .. } = &entry.user;
-    match column {
-        UserColumn::User => sort_key(&person.name).or_else(|| sort_key(appearance.sip.trim_start_matches("sip:"))),
-        UserColumn::Line => sort_key(&appearance.line),
-        UserColumn::Device => sort_key(&appearance.device),
-        UserColumn::Source => serde_json::to_string(&entry.source).ok(),
     }
 }
 
@@ -129,14 +104,40 @@ fn source_view(
     UserSourceView { source, users, read_at_ms, problem, remedy, left_out }
 }
 
+impl UserList {
+    /// The first page of the [entries](Self::entries) that pass a test, and the number of all. Decodes only that page.
+    fn first_entries(
+        &self,
+        is_found: impl Fn(&RowSummary) -> bool,
+        order: Option<SortOrder<UserColumn>>,
+        max: usize,
+    ) -> (Vec<ListedEntry>, usize) {
+        let mask = self.in_use().basis.mask.clone();
+        let kept = Vec::from_iter(mask.kept_rows().map(|row| RowSummary::new(None, &row)));
+        let mut index = self.index();
+        let rows = index.catalogue().rows().iter().filter(|row| !mask.hides(row.source, row.address())).chain(&kept);
+        let places = rows.filter(|row| is_found(row)).map(|row| {
+            (order.map(|order| order.place(row.key_in(order.column))), row.address(), row.source, &*row.id, row.user)
+        });
+        let (page, total) = first_page(places, max);
+        let users = page.iter().map(|(.., user)| *user).collect();
+        let page = Vec::from_iter(page.into_iter().map(|(_, _, source, id, _)| (source, id.to_owned())));
+        drop(index);
+
+        let rows = source_rows::masked_of(self, &users).into_iter();
+        let mut entries = BTreeMap::from_iter(rows.map(|row| ((row.source, row.user.id.clone()), row.into())));
+        (page.iter().filter_map(|id| entries.remove(id)).collect(), total)
+    }
+}
+
 impl Users {
     /// The running feature, for a request that changes the list.
     pub fn for_change(backend: &dyn Backend) -> Result<Arc<Self>, ApiError> {
         backend.feature_or(Refusal::WitnessHasNoUserList)
     }
 
-    /// The entries whose address, name, device or line contains `like`: at most `max`, and the total number. Reads every
-    /// record, so call it on a thread that serves no other request.
+    /// The entries whose address, name, device or line contains `like`: at most `max`, and the total number. They are in
+    /// the wanted order, and then in that of addresses. Call it on a thread that serves no other request.
     pub fn listed_users(
         &self,
         like: &str,
@@ -144,26 +145,12 @@ impl Users {
         order: Option<SortOrder<UserColumn>>,
         max: usize,
     ) -> (Vec<ListedUserView>, usize) {
-        let names = Search::new(like);
-        let like = like.to_lowercase();
-        let mut found = Vec::new();
-        let mut total = 0;
-        for entry in self.list.entries() {
-            let is_requested = source.is_none_or(|source| source == entry.source);
-            if !is_requested || !is_like(&entry.user, &like, &names) {
-                continue;
-            }
-            total += 1;
-            found.push(entry);
-            // Of many, only the first are kept.
-            if found.len() >= max.saturating_mul(2).max(1_000) {
-                sort(&mut found, order);
-                found.truncate(max);
-            }
-        }
-        sort(&mut found, order);
+        let (names, like) = (Search::new(like), like.to_lowercase());
+        let is_found =
+            |row: &RowSummary| source.is_none_or(|source| source == row.source) && row.is_like(&like, &names);
+        let (found, total) = self.list.first_entries(is_found, order, max);
         let in_use = self.list.in_use();
-        let mut found = found.into_iter().take(max);
+        let mut found = found.into_iter();
         let mut views = Vec::from_iter(found.by_ref().take(CHECKED_MAX).map(|entry| checked_view(entry, &self.list)));
         views.extend(found.map(|entry| view(entry, &in_use)));
         (views, total)
@@ -174,7 +161,7 @@ impl Users {
             Ok(Some(Loaded { value: ManualUser { user, revision, .. }, .. })) => {
                 ListedEntry { source: Source::Manual, user, revision }
             }
-            _ => self.list.entries().find(|entry| entry.user.id == id || is_masked_id(id, &entry.user.id))?,
+            _ => self.list.first_entries(|row| *row.id == *id || is_masked_id(id, &row.id), None, 1).0.pop()?,
         };
         Some(checked_view(found, &self.list))
     }
@@ -344,27 +331,33 @@ impl From<EditError<UserRefused>> for UserRefused {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
+    use lyncpin_config::Config;
+    use lyncpin_node::store::{MemoryStore, Records};
 
-    #[test]
-    fn the_list_is_sorted_by_any_column_and_then_by_address() {
-        let entry = |source: Source, sip: &str, name: &str, device: &str| {
+    use super::*;
+    use crate::files::FileUsers;
+    use crate::user_list::FileRead;
+
+    #[tokio::test]
+    async fn the_list_is_sorted_by_any_column_and_then_by_address() {
+        let records = Records::join(Arc::new(MemoryStore::new()), "node1").await.unwrap();
+        let (config, file) = (Config::default(), FileUsers::default());
+        let list = UserList::open(records, &config, "node1".into(), false, file, FileRead::WhileRunning).await;
+        let user = |sip: &str, name: &str, device: &str| {
             let appearance = Appearance::new(format!("sip:{sip}@contoso.com"), "tel:5101", device);
-            let person = Person { name: name.to_owned(), ..Person::default() };
-            ListedEntry { source, user: ListedUser { id: sip.to_owned(), appearance, person }, revision: 0 }
+            ListedUser { id: sip.to_owned(), appearance, person: Person { name: name.to_owned(), ..Person::default() } }
         };
-        let mut entries = [
-            entry(Source::File, "zoe", "Österberg, Zoe", "5103"),
-            entry(Source::Manual, "bob", "Pauli, Bob", "5101"),
-            entry(Source::File, "anna", "", "5103"),
-        ];
-        let mut sorted = |column: Option<(UserColumn, bool)>| {
-            sort(&mut entries, column.map(|(column, is_descending)| SortOrder { column, is_descending }));
-            entries.each_ref().map(|entry| entry.user.id.clone())
+        list.save(user("bob", "Pauli, Bob", "5101"), 0).await.unwrap();
+        let accounts = vec![user("zoe", "Österberg, Zoe", "5103"), user("anna", "", "5103")];
+        list.replace(Source::ActiveDirectory, accounts, Vec::new()).await.unwrap();
+
+        let sorted = |column: Option<(UserColumn, bool)>| {
+            let order = column.map(|(column, is_descending)| SortOrder { column, is_descending });
+            Vec::from_iter(list.first_entries(|_| true, order, 3).0.into_iter().map(|entry| entry.user.id))
         };
         assert_eq!(sorted(None), ["anna", "bob", "zoe"]);
         assert_eq!(sorted(Some((UserColumn::User, false))), ["anna", "zoe", "bob"]);
         assert_eq!(sorted(Some((UserColumn::Device, true))), ["anna", "zoe", "bob"]);
-        assert_eq!(sorted(Some((UserColumn::Source, false))), ["bob", "anna", "zoe"]);
+        assert_eq!(sorted(Some((UserColumn::Source, true))), ["bob", "anna", "zoe"]);
     }
 }

@@ -1,18 +1,20 @@
 //! The rows as their sources have them, including those that wait for an answer.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use lyncpin_core::people::person_id::Address;
+use lyncpin_core::people::user_index::user_hash;
 use lyncpin_core::people::user_list::{ListedUser, Source};
 use lyncpin_node::store::site::Edit;
-use lyncpin_node::store::{Loaded, Unreadable};
+use lyncpin_node::store::{Record, part_of};
 use serde::{Deserialize, Serialize};
 
 use super::builder::log_unreadable;
 use super::file_source::source_users;
+use super::index::user_in;
 use super::manual_users::BATCH;
-use super::records::{Bucket, MANUAL, ManualUser, manual_key, prefix};
+use super::records::{Bucket, ManualUser, SourceUser, manual_key, prefix, source_of};
 use super::{UserList, UserRefused};
 use crate::identity::Description;
 
@@ -52,31 +54,68 @@ pub fn all(list: &UserList) -> impl Iterator<Item = SourceRow> {
 /// The same without the rows that wait, and with the former ones that apply instead.
 pub(crate) fn masked(list: &UserList) -> impl Iterator<Item = SourceRow> {
     let mask = list.in_use().basis.mask.clone();
-    let kept = mask.kept.clone().into_iter().map(|user| SourceRow::new(Source::File, user, None));
+    let kept = Vec::from_iter(mask.kept_rows());
     let read = read_from(list, Source::File).chain(read_from(list, Source::ActiveDirectory));
     let read = read.filter(move |row| !mask.hides(row.source, &row.user.appearance.sip));
     manual_rows(list).chain(kept).chain(read)
 }
 
-pub fn manual_rows(list: &UserList) -> impl Iterator<Item = SourceRow> {
-    readable(list.records().load_partial::<ManualUser, ManualUser>(MANUAL)).map(|entry| {
-        let ManualUser { user, revision, employee_id, is_exception, is_imported, .. } = entry;
-        SourceRow { source: Source::Manual, user, revision, employee_id, is_exception, is_imported }
-    })
+/// The part of [`masked`] that belongs to these users ([`user_in`]). Reads only their records.
+pub(crate) fn masked_of(list: &UserList, users: &BTreeSet<u64>) -> Vec<SourceRow> {
+    let mask = list.in_use().basis.mask.clone();
+    let mut rows = Vec::from_iter(mask.kept_rows().filter(|row| users.contains(&user_in(row))));
+    let stored = list.index().rows_of(users);
+    rows.extend(stored.into_iter().filter(|row| !mask.hides(row.source, &row.user.appearance.sip)));
+    rows.sort_by_key(|row| row.source);
+    rows
 }
 
-/// The rows of the users file, or of Active Directory.
-pub fn read_from(list: &UserList, source: Source) -> impl Iterator<Item = SourceRow> {
+/// The part of [`masked`] with this address.
+pub(crate) fn masked_at(list: &UserList, address: &str) -> Vec<SourceRow> {
+    masked_of(list, &BTreeSet::from_iter(user_hash(address)))
+}
+
+/// The part of [`masked`] whose users have a fact of this description.
+pub(crate) fn resembling(list: &UserList, description: &Description) -> Vec<SourceRow> {
+    let mut users = list.index().catalogue().resembling(description, usize::MAX);
+    users.extend(description.address.as_ref().and_then(|address| user_hash(address.as_str())));
+    let facts = Vec::from_iter(description.hashes());
+    let is_similar = |row: &SourceRow| row.description().hashes().any(|fact| facts.contains(&fact));
+    users.extend(list.in_use().basis.mask.kept_rows().filter(is_similar).map(|row| user_in(&row)));
+    masked_of(list, &users)
+}
+
+pub fn manual_rows(list: &UserList) -> impl Iterator<Item = SourceRow> {
+    read_from(list, Source::Manual)
+}
+
+/// The rows of one source.
+pub fn read_from(list: &UserList, source: Source) -> impl Iterator<Item = SourceRow> + use<> {
     // The rows come either from this node's file or from the store.
     let local_file = list.local_file();
     let is_local = source == Source::File && list.counts(&local_file);
     let file = is_local.then_some(local_file);
     let records = if is_local { Vec::new() } else { list.records().store().scan(&prefix(source)) };
 
-    let buckets = records.into_iter().filter_map(move |record| list.records().load::<Bucket>(&record.key).transpose());
     let in_file = file.into_iter().flat_map(|file| source_users(file.users));
-    let users = readable(buckets).flat_map(|bucket| bucket.users).chain(in_file);
-    users.map(move |one| SourceRow::new(source, one.user, one.employee_id))
+    let in_file = in_file.map(move |one| SourceRow::new(source, one.user, one.employee_id));
+    records.into_iter().flat_map(|record| rows_in(&record)).map(|(row, _)| row).chain(in_file)
+}
+
+/// Each row of a record with its rank. An unreadable record costs its own users only.
+pub(super) fn rows_in(record: &Record) -> Vec<(SourceRow, u32)> {
+    let rows = match source_of(&record.key) {
+        None => Ok(Vec::new()),
+        Some(source @ Source::Manual) => part_of::<ManualUser, ManualUser>(record).map(|entry| {
+            let ManualUser { user, revision, employee_id, is_exception, is_imported, .. } = entry;
+            vec![(SourceRow { source, user, revision, employee_id, is_exception, is_imported }, 0)]
+        }),
+        Some(source) => part_of::<Bucket, Bucket>(record).map(|bucket| {
+            let ranked = |SourceUser { user, rank, employee_id }| (SourceRow::new(source, user, employee_id), rank);
+            bucket.users.into_iter().map(ranked).collect()
+        }),
+    };
+    rows.inspect_err(log_unreadable).unwrap_or_default()
 }
 
 /// Writes the manual users with these ids, or removes them (`None`), and merges the list.
@@ -101,9 +140,4 @@ pub async fn revise(list: &Arc<UserList>, changes: Vec<(String, Option<SourceRow
     list.edit_many(&keys, BATCH, decide).await?;
     list.rebuild().await;
     Ok(())
-}
-
-/// An unreadable record costs its own users only.
-fn readable<T>(loaded: impl Iterator<Item = Result<Loaded<T>, Unreadable>>) -> impl Iterator<Item = T> {
-    loaded.filter_map(|loaded| loaded.inspect_err(log_unreadable).ok()).map(|loaded| loaded.value)
 }

@@ -17,7 +17,7 @@ use lyncpin_protocol::sip::transaction::fingerprint;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::unattended::{LocalAccounts, PageAccess};
+use super::unattended::PageAccess;
 use crate::content::is_entry_of;
 use crate::view::{MessageView, PhoneCallView};
 use crate::{PhonePage, edit};
@@ -64,7 +64,7 @@ impl PhonePage {
     /// How a message of `user` would reach the colleague with this number.
     pub(crate) fn recipient_view(&self, user: &str, number: &str) -> Result<RecipientView, PhoneError> {
         let colleagues = self.recipients(user, number)?;
-        let accounts = LocalAccounts::new(self.accounts.load()?);
+        let accounts = self.accounts.load()?;
         let has_page = |colleague: &String| self.page_access(&accounts, colleague) == PageAccess::Open;
         Ok(RecipientView {
             name: self.names_of(&colleagues),

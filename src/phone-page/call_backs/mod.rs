@@ -19,8 +19,8 @@ use lyncpin_node::history::{Entry, Kind};
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::store::changes::Changed;
 use lyncpin_people::accounts::phone_problem::PhoneError;
-use lyncpin_people::registry::records::{self, PersonRegistry};
 use lyncpin_people::registry::undo::DisputedCalls;
+use lyncpin_people::registry::{People, records};
 use lyncpin_protocol::text::counted;
 use parking_lot::Mutex;
 use tokio::time::sleep;
@@ -90,10 +90,13 @@ impl Teams {
 }
 
 /// The call-backs that name a person who has been removed.
-fn naming_removed_people(registry: &PersonRegistry, mut call_backs: Vec<Arc<CallBack>>) -> Vec<Arc<CallBack>> {
-    let mut removed: BTreeSet<PersonId> = call_backs.iter().flat_map(|one| people_in(one)).cloned().collect();
-    removed.retain(|person| registry.is_forgotten(person));
-    call_backs.retain(|one| people_in(one).into_iter().any(|person| removed.contains(person)));
+fn naming_removed_people(people: &People, mut call_backs: Vec<Arc<CallBack>>) -> Vec<Arc<CallBack>> {
+    let left = people.tracker.left_addresses();
+    let may_be_removed = |person: &&PersonId| person.generation > 0 || left.contains(&person.first_address);
+    let named = call_backs.iter().flat_map(|one| people_in(one));
+    let mut removed: BTreeSet<PersonId> = named.filter(may_be_removed).cloned().collect();
+    removed.retain(|person| people.registry.is_forgotten(person));
+    call_backs.retain(|one| !removed.is_empty() && people_in(one).into_iter().any(|person| removed.contains(person)));
     call_backs
 }
 
@@ -184,7 +187,7 @@ impl PhonePage {
         loop {
             // One search covers all earlier changes, so each round follows only the later ones.
             let mut changes = self.node.records.follow(records::PREFIX);
-            let (people, all) = (self.people.registry.clone(), self.call_backs.lock().all());
+            let (people, all) = (self.people.clone(), self.call_backs.lock().all());
             let found = run_blocking(move || naming_removed_people(&people, all)).await;
             let is_done = self.remove_people_from(&found).await.is_ok();
             sleep(REMOVALS_GAP).await;

@@ -11,7 +11,6 @@ use lyncpin_cluster::runtime::polls;
 use lyncpin_core::call_records::call_back::{CallBack, Owner};
 use lyncpin_core::people::access::PersonStatus;
 use lyncpin_core::people::person_id::PersonId;
-use lyncpin_node::actor::user_profile::key;
 use lyncpin_node::calls::call_back_key;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_people::accounts::account_book::AccountBook;
@@ -34,26 +33,14 @@ pub(super) enum PageAccess {
     Closed,
 }
 
-/// The local accounts, and the keys of the users whose page they open.
-pub(super) struct LocalAccounts {
-    book: Arc<AccountBook>,
-    users: BTreeSet<String>,
-}
-
-impl LocalAccounts {
-    pub fn new(book: Arc<AccountBook>) -> Self {
-        let users = book.accounts().iter().filter_map(|account| book.phone_user(account)).map(key).collect();
-        Self { book, users }
-    }
-}
-
 impl PhonePage {
-    pub(super) fn page_access(&self, accounts: &LocalAccounts, user: &str) -> PageAccess {
+    pub(super) fn page_access(&self, book: &AccountBook, user: &str) -> PageAccess {
         if self.person_status(user) != PersonStatus::Active {
             return PageAccess::Closed;
         }
         let record = self.record(user);
-        if accounts.users.contains(&key(user)) || self.has_access(&accounts.book, user, &record, 0) {
+        let has_account = || book.accounts_of(user).into_iter().any(|account| book.phone_user(account).is_some());
+        if self.has_access(book, user, &record, 0) || has_account() {
             return PageAccess::Open;
         }
         let has_had_page = record.domain_owner().is_some()
@@ -69,7 +56,7 @@ impl PhonePage {
             let started_at = Instant::now();
             if let Ok(book) = self.accounts.load() {
                 let Some(page) = self.itself.upgrade() else { return };
-                let found = run_blocking(move || page.find_unattended(book)).await;
+                let found = run_blocking(move || page.find_unattended(&book)).await;
                 let owners = self.call_backs.lock().replace_unattended(found);
                 self.show_changes(&owners);
             }
@@ -78,7 +65,7 @@ impl PhonePage {
     }
 
     /// Returns the keys of their records. One that has been closed stays among them, so that it can be reopened.
-    fn find_unattended(&self, book: Arc<AccountBook>) -> BTreeSet<Arc<str>> {
+    fn find_unattended(&self, book: &AccountBook) -> BTreeSet<Arc<str>> {
         let has_front_desk = !self.people.rights.front_desk().is_empty();
         let former = self.call_backs.lock().unattended();
         let mut found = self.call_backs.lock().all();
@@ -88,10 +75,9 @@ impl PhonePage {
             return BTreeSet::new();
         }
 
-        let accounts = LocalAccounts::new(book);
         let teams_with_access = |person: &PersonId| {
             let user = self.people.registry.address_of(person)?.sip();
-            (self.page_access(&accounts, &user) != PageAccess::Closed).then(|| self.teams_of(&user))
+            (self.page_access(book, &user) != PageAccess::Closed).then(|| self.teams_of(&user))
         };
         let mut known: BTreeMap<PersonId, Option<Teams>> = BTreeMap::new();
         let mut attends = |owner: &Owner, call_back: &CallBack| match owner {

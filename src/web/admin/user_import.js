@@ -1,6 +1,6 @@
 // The import of a file of users or contacts: first a preview with every faulty row, then the change.
 
-import { operator, send, set_operator } from "./api.js";
+import { fetch_json, operator, send, set_operator } from "./api.js";
 import { by, el, fill, on_submit, set_text, show_dialog } from "./dom.js";
 import { Refused } from "./http.js";
 import * as columns from "./import_columns.js";
@@ -9,6 +9,7 @@ import { QuestionList } from "./question_list.js";
 
 /** Rows of the preview. The node counts the others. */
 const ROWS_MAX = 50;
+const PROGRESS_EVERY_MS = 1000;
 
 const FURTHER_KINDS = {
   user: "or an export of your phone system or of Get-CsUser",
@@ -50,6 +51,29 @@ function path(is_dry_run) {
 function outcome(level, text) {
   by("import-outcome").dataset.level = level;
   set_text(by("import-outcome"), text);
+}
+
+/**
+ * Sends the file, and shows the node's progress until it has answered.
+ * @param {boolean} is_dry_run
+ * @param {File} file
+ * @returns {Promise<Api.ImportResult>}
+ */
+async function upload(is_dry_run, file) {
+  const request = requests;
+  let is_running = true;
+  const timer = setInterval(async () => {
+    const progress = await fetch_json("/api/v1/import-progress").catch(() => null);
+    if (!progress?.step || !is_running || request !== requests) return;
+    const part = progress.percent === null ? "…" : `${progress.percent} %`;
+    outcome("busy", `${progress.step[0].toUpperCase()}${progress.step.slice(1)} ${part}`);
+  }, PROGRESS_EVERY_MS);
+  try {
+    return await send("POST", path(is_dry_run), file);
+  } finally {
+    is_running = false;
+    clearInterval(timer);
+  }
 }
 
 /** The page has its own field for the encoding. */
@@ -141,8 +165,7 @@ async function show_preview() {
   outcome("busy", file ? "Reading the file …" : "");
   if (!file) return;
   try {
-    /** @type {Api.ImportResult} */
-    const view = await send("POST", path(true), file);
+    const view = await upload(true, file);
     if (request !== requests) return;
     version = view.version;
     columns.show(view, noun);
@@ -169,8 +192,7 @@ async function import_users() {
   by("import-yes").disabled = true;
   outcome("busy", "Importing …");
   try {
-    /** @type {Api.ImportResult} */
-    const { changes } = await send("POST", path(false), file);
+    const { changes } = await upload(false, file);
     const needs_accounts = changes.some(({ change, user }) => change === "new" && is_generated(user));
     const next = needs_accounts ? " For the phone page, they need an invitation." : "";
     by("import-invite").hidden = !needs_accounts;

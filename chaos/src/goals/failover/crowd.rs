@@ -11,7 +11,7 @@ use lyncpin_http::Role;
 use lyncpin_lab::accounts::account;
 use lyncpin_node::store::{MemoryStore, Records, backup};
 use lyncpin_people::accounts::account_book::{Account, AccountBook};
-use lyncpin_people::accounts::records::KEY;
+use lyncpin_people::accounts::records::Parts;
 use tokio::runtime::{Builder, Handle, Runtime};
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
@@ -105,7 +105,8 @@ async fn backup_of_accounts(extensions: Range<usize>) -> Result<Vec<u8>> {
         book.add(Account { name, role: Role::User, password: CHEAP_HASH.to_owned(), user })?;
     }
     let records = Records::join(Arc::new(MemoryStore::new()), "goals").await?;
-    Ok(backup::write(records.snapshot(vec![records.unstored(KEY, &book)?]).0))
+    let parts = Parts::default().changes(book).into_iter().map(|(key, part)| records.unstored(&key, &*part));
+    Ok(backup::write(records.snapshot(parts.collect::<Result<_, _>>()?).0))
 }
 
 async fn sign_in(way: &PageWay, extension: usize) -> Result<String> {

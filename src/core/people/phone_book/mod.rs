@@ -1,6 +1,7 @@
 //! The phone book: people with their numbers, found by any part of a name or number.
 
 mod merge;
+mod patch;
 mod phones;
 mod search;
 mod sharers;
@@ -9,7 +10,6 @@ mod table;
 mod tests;
 mod written_number;
 
-use std::collections::BTreeSet;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 
@@ -17,13 +17,15 @@ use serde::{Deserialize, Serialize};
 
 pub use self::merge::{Namesakes, name_key};
 use self::merge::{address_key, number_key};
+use self::patch::Patch;
 pub use self::phones::{NamedPhone, NamesOfUsers, find_users};
 pub use self::search::Search;
 use self::search::{Spelling, fold};
-use self::table::{Table, links};
+use self::table::Table;
 pub use self::written_number::{contact_uri, uri_of_number};
 use super::user_list::{ListedUser, Person};
 use crate::numbers::tel::Tel;
+use crate::sort_order::first_page;
 
 /// A person in the phone book.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -41,21 +43,24 @@ pub struct Contact {
     pub phones: Vec<String>,
 }
 
-/// The most contacts that are added or removed without a new table.
-const PATCH_MAX: usize = 128;
+/// The texts by which a list of people can be sorted. Each may be empty.
+#[derive(Clone, Copy, Debug)]
+pub struct Columns<'b> {
+    pub name: &'b str,
+    pub department: &'b str,
+    pub sip: &'b str,
+    /// The first one.
+    pub number: &'b str,
+}
 
 /// Immutable. 200,000 people take about 45 MB.
 #[derive(Debug, Default)]
 pub struct PhoneBook {
     /// A [patched](Self::patched) book shares it with the former one.
     base: Arc<Table>,
-    /// The rows of the base that were removed since, and their links.
-    hidden: BTreeSet<usize>,
-    hidden_links: BTreeSet<u64>,
-    /// The contacts that were added since, their table, and the place of each of its rows in the base.
-    added: Vec<Contact>,
-    patch: Table,
-    places: Vec<usize>,
+    patch: Patch,
+    /// The people with a SIP address, in order of departments and then of names.
+    users: Arc<[UserRow]>,
 }
 
 /// A row of the base or of the patch.
@@ -64,6 +69,7 @@ type Row<'b> = (&'b Table, usize);
 /// A person with a SIP address. [`PhoneBook::contact_at`] reads the rest.
 #[derive(Clone, Copy, Debug)]
 pub struct UserRow {
+    /// The rows of the patch follow those of the base.
     row: u32,
     /// See [`user_hash`](super::user_index::user_hash).
     pub hash: u64,
@@ -72,57 +78,12 @@ pub struct UserRow {
 impl PhoneBook {
     /// Entries of the same person become one. If they differ, the first one counts.
     pub fn new(contacts: impl IntoIterator<Item = Contact>) -> Self {
-        Self { base: Arc::new(Table::new(contacts)), ..Self::default() }
-    }
-
-    /// This book after some outside contacts have changed. `None`: make a new one, because too many have changed, or one of
-    /// them shares a number or a mail address with another entry.
-    pub fn patched(&self, removed: &[Contact], added: &[Contact]) -> Option<Self> {
-        if self.hidden.len() + self.added.len() + removed.len() + added.len() > PATCH_MAX {
-            return None;
-        }
-        let (mut hidden, mut hidden_links) = (self.hidden.clone(), self.hidden_links.clone());
-        let mut contacts = self.added.clone();
-        let mut freed = BTreeSet::new();
-        for contact in removed {
-            let links = links(contact);
-            if !contact.is_outside() || links.iter().any(|link| self.entries_with(*link) != 1) {
-                return None;
-            }
-            if let Some(at) = contacts.iter().position(|other| other == contact) {
-                contacts.remove(at);
-            } else {
-                hidden.insert(self.base.row_of(hash_of(&number_key(contact.numbers.first()?)?))?);
-                hidden_links.extend(&links);
-            }
-            freed.extend(links);
-        }
-
-        let mut taken = BTreeSet::new();
-        for contact in added {
-            let is_free = |link| (freed.contains(&link) || self.entries_with(link) == 0) && taken.insert(link);
-            if !contact.is_outside() || !links(contact).into_iter().all(is_free) {
-                return None;
-            }
-            contacts.push(contact.clone());
-        }
-        let patch = Table::new(contacts.iter().cloned());
-        let places = (0..patch.len()).map(|row| self.base.place_of(&patch.contact(row))).collect();
-        Some(Self { base: self.base.clone(), hidden, hidden_links, added: contacts, patch, places })
-    }
-
-    /// Whether any entry has a number or the mail address of this contact.
-    pub fn has_key_of(&self, contact: &Contact) -> bool {
-        links(contact).into_iter().any(|link| self.entries_with(link) > 0)
-    }
-
-    fn entries_with(&self, link: u64) -> usize {
-        let in_base = if self.hidden_links.contains(&link) { 0 } else { self.base.entries_with(link) };
-        in_base + self.patch.entries_with(link)
+        let base = Table::new(contacts);
+        Self { users: base.users.clone(), base: Arc::new(base), patch: Patch::default() }
     }
 
     pub fn len(&self) -> usize {
-        self.base.len() - self.hidden.len() + self.patch.len()
+        self.base.len() - self.patch.hidden.len() + self.patch.table.len()
     }
 
     pub fn is_empty(&self) -> bool {
@@ -155,18 +116,21 @@ impl PhoneBook {
         &self,
         search: &str,
         max: usize,
-        place: impl Fn(&Contact) -> Place,
+        place: impl Fn(Columns<'_>) -> Place,
     ) -> (Vec<Contact>, usize) {
         let search = Search::new(search);
-        let mut found = Vec::new();
-        for row @ (table, at) in self.rows() {
-            if search.finds(table.folded.text(at)) {
-                found.push((place(&table.contact(at)), row));
-            }
-        }
-        found.sort_by(|(one, _), (other, _)| one.cmp(other));
-        let total = found.len();
-        (found.into_iter().take(max).map(|(_, (table, at))| table.contact(at)).collect(), total)
+        let found = Vec::from_iter(self.rows().filter(|(table, at)| search.finds(table.folded.text(*at))));
+        let (page, total) = first_page(found.iter().map(|(table, at)| place(table.columns(*at))).zip(0_usize..), max);
+        (page.into_iter().map(|(_, nth)| found[nth]).map(|(table, at)| table.contact(at)).collect(), total)
+    }
+
+    /// The hashes of the users whom [`Self::find`] would find.
+    pub fn users_like<'b>(&'b self, search: &'b Search) -> impl Iterator<Item = u64> {
+        let is_found = |user: &&UserRow| {
+            let (table, at) = self.row_at(**user);
+            search.finds(table.folded.text(at))
+        };
+        self.users.iter().filter(is_found).map(|user| user.hash)
     }
 
     /// The name that belongs to a number or SIP address. If contacts share it, this is their company or their names.
@@ -188,27 +152,35 @@ impl PhoneBook {
     /// The people with a SIP address: those of this department, of the following ones, and of the preceding ones.
     pub fn users_around(&self, department: &str) -> [&[UserRow]; 3] {
         let order = |user: &UserRow| self.contact_at(*user).person.department.as_str().cmp(department);
-        let (preceding, rest) = self.base.users.split_at(self.base.users.partition_point(|user| order(user).is_lt()));
+        let (preceding, rest) = self.users.split_at(self.users.partition_point(|user| order(user).is_lt()));
         let (own, following) = rest.split_at(rest.partition_point(|user| order(user).is_eq()));
         [own, following, preceding]
     }
 
     pub fn contact_at(&self, user: UserRow) -> Contact {
-        self.base.contact(user.row as usize)
+        let (table, at) = self.row_at(user);
+        table.contact(at)
+    }
+
+    fn row_at(&self, UserRow { row, .. }: UserRow) -> Row<'_> {
+        match (row as usize).checked_sub(self.base.len()) {
+            Some(at) => (&self.patch.table, at),
+            None => (&self.base, row as usize),
+        }
     }
 
     fn row_of(&self, key: &str) -> Option<Row<'_>> {
-        let hash = hash_of(key);
-        let in_base = self.base.row_of(hash).filter(|at| !self.hidden.contains(at));
-        in_base.map(|at| (&*self.base, at)).or_else(|| Some((&self.patch, self.patch.row_of(hash)?)))
+        let (hash, Patch { hidden, table, .. }) = (hash_of(key), &self.patch);
+        let in_base = self.base.row_of(hash).filter(|at| !hidden.contains(at));
+        in_base.map(|at| (&*self.base, at)).or_else(|| Some((table, table.row_of(hash)?)))
     }
 
     /// In order of names.
     fn rows(&self) -> impl Iterator<Item = Row<'_>> {
-        let mut from = 0;
-        self.places.iter().copied().chain([self.base.len()]).enumerate().flat_map(move |(next, place)| {
-            let before = (std::mem::replace(&mut from, place)..place).filter(|at| !self.hidden.contains(at));
-            before.map(|at| (&*self.base, at)).chain((next < self.patch.len()).then_some((&self.patch, next)))
+        let (mut from, Patch { hidden, table, places, .. }) = (0, &self.patch);
+        places.iter().copied().chain([self.base.len()]).enumerate().flat_map(move |(next, place)| {
+            let before = (std::mem::replace(&mut from, place)..place).filter(|at| !hidden.contains(at));
+            before.map(|at| (&*self.base, at)).chain((next < table.len()).then_some((table, next)))
         })
     }
 }

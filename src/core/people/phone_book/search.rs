@@ -44,7 +44,12 @@ impl Search {
 
     /// Whether a name has every word. Nothing finds no name.
     pub fn finds_name(&self, name: &str) -> bool {
-        !self.0.is_empty() && !name.is_empty() && self.finds(&fold(name, Spelling::Plain))
+        !self.0.is_empty() && self.finds_name_key(&fold(name, Spelling::Plain))
+    }
+
+    /// The same for the [`sort_key`](super::sort_key) of a name.
+    pub fn finds_name_key(&self, key: &str) -> bool {
+        !self.0.is_empty() && !key.is_empty() && self.finds(key)
     }
 
     /// Whether each of them begins a word of the text.

@@ -17,7 +17,7 @@ pub(super) struct Sharer {
     pub hash: u64,
     pub row: u32,
     /// The person has this number only with an extension, which a caller's number lacks.
-    is_behind: bool,
+    pub is_behind: bool,
 }
 
 impl Sharer {

@@ -1,9 +1,11 @@
 //! The rows of a phone book, with their indexes. It is made as a whole, and never changes.
 
+use std::sync::Arc;
+
 use super::merge::{address_key, merge};
 use super::search::{Spelling, fold};
 use super::sharers::{self, SHARERS_MAX, Sharer};
-use super::{Contact, UserRow, hash_of};
+use super::{Columns, Contact, UserRow, hash_of};
 use crate::numbers::tel::Tel;
 use crate::people::text_rows::TextRows;
 use crate::people::user_index::user_hash;
@@ -20,28 +22,32 @@ pub(super) struct Table {
     /// Hashes of the numbers that several contacts share, with their company or their names. Sorted.
     shared_names: Box<[(u64, Box<str>)]>,
     /// The rows with a SIP address, in order of departments and then of names.
-    pub users: Box<[UserRow]>,
+    pub users: Arc<[UserRow]>,
     /// The [`links`] of all entries, before they were merged. Sorted.
     links: Box<[u64]>,
 }
 
-/// The hashes by which an entry can be merged with another one, or can share a caller with it.
-pub(super) fn links(contact: &Contact) -> Vec<u64> {
-    let mut links = Vec::from_iter(Sharer::all_of(contact, 0).into_iter().map(|sharer| sharer.hash));
-    links.extend(address_key(&contact.person.mail).map(|mail| hash_of(&mail)));
+/// The hashes by which an entry can be merged with another one, or can share a caller with it. Each tells whether it is
+/// only the main number before a colleague's extension. Such a hash is inverted, so that it is counted apart.
+pub(super) fn links(contact: &Contact) -> Vec<(u64, bool)> {
+    let mut links = Vec::from_iter(address_key(&contact.person.mail).map(|mail| (hash_of(&mail), false)));
+    for Sharer { hash, is_behind, .. } in Sharer::all_of(contact, 0) {
+        links.push(if is_behind && !contact.is_outside() { (!hash, true) } else { (hash, false) });
+    }
     links.sort_unstable();
     links.dedup();
     links
 }
 
-fn order_of(contact: &Contact) -> (String, String) {
+pub(super) fn order_of(contact: &Contact) -> (String, String) {
     (fold(display_name(contact), Spelling::Plain), contact.sip.clone())
 }
 
 impl Table {
     pub fn new(contacts: impl IntoIterator<Item = Contact>) -> Self {
         let mut all_links = Vec::new();
-        let mut people = merge(contacts.into_iter().inspect(|contact| all_links.extend(links(contact))));
+        let note_links = |contact: &Contact| all_links.extend(links(contact).into_iter().map(|(link, _)| link));
+        let mut people = merge(contacts.into_iter().inspect(note_links));
         people.sort_by_cached_key(order_of);
         all_links.sort_unstable();
 
@@ -61,8 +67,9 @@ impl Table {
         table.index(&keys, &people);
 
         let user = |(row, contact): (u32, &Contact)| Some(UserRow { row, hash: user_hash(&contact.sip)? });
-        table.users = (0_u32..).zip(&people).filter_map(user).collect();
-        table.users.sort_by_key(|user| &people[user.row as usize].person.department);
+        let mut users = Vec::from_iter((0_u32..).zip(&people).filter_map(user));
+        users.sort_by_key(|user| &people[user.row as usize].person.department);
+        table.users = users.into();
         table
     }
 
@@ -117,6 +124,12 @@ impl Table {
 
     pub fn name(&self, row: usize) -> &str {
         self.people.fields(row).next().unwrap_or_default()
+    }
+
+    pub fn columns(&self, row: usize) -> Columns<'_> {
+        let mut fields = self.people.fields(row);
+        let [name, department, _title, _mail, sip, number] = std::array::from_fn(|_| fields.next().unwrap_or_default());
+        Columns { name, department, sip, number }
     }
 
     pub fn contact(&self, row: usize) -> Contact {

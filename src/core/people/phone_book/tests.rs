@@ -118,10 +118,10 @@ fn parts_of_names_departments_and_numbers_find_people_in_any_order() {
 
 #[test]
 fn people_are_listed_in_another_order_and_then_in_that_of_names() {
-    let number = |contact: &Contact| std::cmp::Reverse(contact.numbers.first().and_then(|number| sort_key(number)));
+    let number = |columns: Columns<'_>| std::cmp::Reverse(sort_key(columns.number));
     let by_number = book().find_in_order("", 3, number);
     assert_eq!((names(&by_number), by_number.1), (vec!["", "Jörg Müller", "Hans Beck"], 4));
-    let by_department = book().find_in_order("beck", 10, |contact| sort_key(&contact.person.department));
+    let by_department = book().find_in_order("beck", 10, |columns| sort_key(columns.department));
     assert_eq!(names(&by_department), ["Anna Beck", "Hans Beck"]);
     assert_eq!((sort_key("Ägypten (Süd)"), sort_key(" – ")), (Some("agypten sud".to_owned()), None));
 }
@@ -228,31 +228,47 @@ fn a_number_of_several_contacts_names_their_company_and_an_extension_hides_no_co
 fn only_a_contact_that_shares_nothing_is_patched_in() {
     let (ute, udo) = (contact("Ute", "", &["tel:+4930111"]), contact("Udo", "", &["tel:+4930111"]));
     let with_ute = book().patched(&[], from_ref(&ute)).unwrap();
-    assert_eq!((with_ute.name_of("tel:+4930111"), with_ute.has_key_of(&udo)), (Some("Ute"), true));
+    assert_eq!(with_ute.name_of("tel:+4930111"), Some("Ute"));
     assert!(with_ute.patched(&[], from_ref(&udo)).is_none());
     assert_eq!(with_ute.patched(&[ute], &[udo]).unwrap().name_of("tel:+4930111"), Some("Udo"));
     assert!(book().patched(&[], &[contact("A. Beck", "anna@contoso.com", &["tel:+4930222"])]).is_none());
 }
 
+#[test]
+fn a_colleague_behind_the_main_number_is_patched_in() {
+    let ida = [user("Ida", "ida", "tel:+4930555;ext=2", "2"), user("Ida", "ida", "tel:+4930555;ext=3", "3")];
+    let book = PhoneBook::new([user("Udo", "udo", "tel:+4930555;ext=1", "1")]).patched(&[], &ida).unwrap();
+    assert_eq!(["tel:+4930555;ext=3", "tel:+4930555"].map(|number| book.name_of(number)), [Some("Ida"), None]);
+    assert_eq!(book.patched(&ida, &[]).unwrap().len(), 1);
+}
+
 proptest! {
-    /// Each step adds, replaces or removes the contact with one of eight names. Their numbers and addresses may collide.
+    /// Each step adds, replaces or removes one of eight people. Half of them are users, with one or two lines. Their numbers
+    /// and addresses may collide.
     #[test]
     fn a_patched_book_answers_as_a_new_one(steps in prop::collection::vec((0..8_u8, 0..24_usize, 0..30_usize), 1..40)) {
-        let number = |n: usize| format!("tel:+4930555{}{}", n / 2, ["", ";ext=7"][n % 2]);
-        let made = |stored: &BTreeMap<u8, Contact>| {
-            PhoneBook::new([user("D", "d", &number(0), "5101")].into_iter().chain(stored.values().cloned()))
+        let number = |n: usize| format!("tel:+4930555{}{}", n / 4, ["", ";ext=7", ";ext=8", ";ext=9"][n % 4]);
+        let made = |stored: &BTreeMap<u8, Vec<Contact>>| {
+            PhoneBook::new([user("D", "d", &number(0), "5101")].into_iter().chain(stored.values().flatten().cloned()))
         };
+        let users = |book: &PhoneBook| Vec::from_iter(book.users_around("").concat().iter().map(|one| book.contact_at(*one)));
         let mut stored = BTreeMap::new();
         let mut book = made(&stored);
-        for (id, nth, mail) in steps {
-            let mail = if mail < 4 { format!("{mail}@example.com") } else { String::new() };
+        for (id, nth, other) in steps {
+            let mail = if other < 4 { format!("{other}@example.com") } else { String::new() };
             let name = format!("{} {id}", char::from(b'A' + id));
-            let added = Vec::from_iter((nth < 20).then(|| contact(&name, &mail, &[&number(nth)])));
-            let removed = Vec::from_iter(stored.remove(&id));
-            stored.extend(added.iter().map(|contact| (id, contact.clone())));
+            let line = |nth: usize| user(&name, &format!("u{id}"), &number(nth), &nth.to_string());
+            let added = match (id, nth, other) {
+                (_, 20.., _) => Vec::new(),
+                (..4, ..) => vec![contact(&name, &mail, &[&number(nth)])],
+                (.., ..10) => vec![line(nth), line(other)],
+                _ => vec![line(nth)],
+            };
+            let removed = stored.insert(id, added.clone()).unwrap_or_default();
             book = book.patched(&removed, &added).unwrap_or_else(|| made(&stored));
 
             let new = made(&stored);
+            prop_assert_eq!(users(&book), users(&new));
             prop_assert_eq!((book.len(), book.find("", 9)), (new.len(), new.find("", 9)));
             for number in (0..20).map(number) {
                 prop_assert_eq!(book.name_of(&number), new.name_of(&number));

@@ -8,8 +8,8 @@ use std::sync::Arc;
 
 use hashbrown::HashTable;
 
-pub use self::table::user_hash;
-use self::table::{Entries, Table, device_hash, table_of};
+use self::table::{Entries, Table, table_of};
+pub use self::table::{device_hash, device_hashes, user_hash};
 pub use super::appearance::{Appearance, AppearanceRef, EntryFault, FIELD_BYTES_MAX, Fault, address_of_record};
 use super::user_profile::Choice;
 use crate::dialog::refusal::Refusal;
@@ -36,6 +36,8 @@ pub struct UserIndex {
     /// Rows of the base whose users have changed since. Their present entries are in the patch.
     hidden: BTreeSet<u32>,
     patch: Arc<Table>,
+    /// The users of each change since the base was made, oldest first.
+    changed: Vec<u64>,
 }
 
 impl UserIndex {
@@ -81,9 +83,19 @@ impl UserIndex {
         let previous = (0..self.patch.len() as u32).map(|row| (self.patch.place(row), self.patch.view(row)));
         let retained = previous.filter(|(_, entry)| is_kept(entry)).map(|(place, entry)| (place, entry.into()));
         let patch: Vec<(u32, Appearance)> = retained.chain(entries).collect();
-        let is_small = hidden.len() + patch.len() <= PATCH_MAX;
-        let next = is_small.then(|| Self { base: self.base.clone(), hidden, patch: Arc::new(table_of(patch)) })?;
+        let changed = Vec::from_iter(self.changed.iter().chain(users).copied());
+        if changed.len().max(hidden.len() + patch.len()) > PATCH_MAX {
+            return None;
+        }
+        let next = Self { base: self.base.clone(), hidden, patch: Arc::new(table_of(patch)), changed };
         (next.len() <= USERS_MAX).then_some(next)
+    }
+
+    /// The former and the present entries of the users who have changed since an earlier list. `None`: any user may have.
+    pub fn changes_since<'u>(&'u self, former: &'u Self) -> Option<impl Iterator<Item = AppearanceRef<'u>>> {
+        let users = self.changed.strip_prefix(&former.changed[..]).filter(|_| Arc::ptr_eq(&self.base, &former.base))?;
+        let entries = users.iter().flat_map(|user| former.entries_of(*user).chain(self.entries_of(*user)));
+        Some(entries.map(|(_, entry)| entry))
     }
 
     /// The entries of a user ([`user_hash`]), with their places.
@@ -95,17 +107,18 @@ impl UserIndex {
         rows.into_iter().map(|row| (self.place(row), self.view(row)))
     }
 
-    /// The entries of a user ([`user_hash`]), each with the number of earlier entries that name the same device.
-    pub fn ranked_entries_of(&self, user: u64) -> Vec<(usize, AppearanceRef<'_>)> {
+    /// The rows of a user ([`user_hash`]) in a list that was never patched, in order.
+    pub fn rows_of(&self, user: u64) -> Vec<u32> {
         let mut rows: Vec<u32> = self.base.rows_of_user(user).collect();
         rows.sort_unstable();
-        let ranked = rows.into_iter().map(|row| {
-            let entry = self.view(row);
-            let is_same = |other: &AppearanceRef<'_>| other.device.eq_ignore_ascii_case(entry.device);
-            let same = self.rows(|table| &table.by_device, device_hash(entry.device), is_same);
-            (same.into_iter().filter(|other| *other < row).count(), entry)
-        });
-        ranked.collect()
+        rows
+    }
+
+    /// The number of earlier rows that name the same device.
+    pub fn rank_of(&self, row: u32) -> usize {
+        let device = self.view(row).device;
+        let is_same = |other: &AppearanceRef<'_>| other.device.eq_ignore_ascii_case(device);
+        self.rows(|table| &table.by_device, device_hash(device), is_same).partition_point(|other| *other < row)
     }
 
     pub fn len(&self) -> usize {

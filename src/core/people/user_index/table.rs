@@ -153,12 +153,13 @@ pub fn user_hash(sip: &str) -> Option<u64> {
     address_of_record(sip).map(|(user, host)| hash_of((user.to_lowercase(), host.to_lowercase())))
 }
 
-pub(super) fn device_hash(device: &str) -> u64 {
+/// The same for all forms in which a phone system may write a device.
+pub fn device_hash(device: &str) -> u64 {
     hash_of(DeviceId::read(device).key())
 }
 
 /// Hashes of all names by which a lookup may request the entry's device.
-fn device_hashes(entry: &AppearanceRef<'_>) -> Vec<u64> {
+pub fn device_hashes(entry: &AppearanceRef<'_>) -> Vec<u64> {
     let chosen = [DeviceId::read(entry.device).device, Tel::parse(entry.line).ok().and_then(|line| line.device)];
     let names = std::iter::once(entry.device).chain(chosen.iter().flatten().map(String::as_str));
     let mut hashes: Vec<u64> = names.map(device_hash).collect();

@@ -2,13 +2,16 @@
 
 use std::fmt::Display;
 use std::fs::File;
-use std::io::{Read, Write};
+use std::io::{IsTerminal, Read, Write};
 use std::path::PathBuf;
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::time::Duration;
 
 use clap::Args;
 use lyncpin_config::{Encoding, NotText};
 use lyncpin_people::files::workbook;
 use lyncpin_people::identity::{Answers, QuestionsView};
+use lyncpin_people::user_list::import::progress::ImportProgressView;
 use lyncpin_people::user_list::view::{ImportChangeView, ImportView};
 use lyncpin_protocol::text::counted;
 
@@ -19,6 +22,7 @@ use crate::cli::ctl::{Call, Failed, Method, escaped, print_json, read, table};
 const FILE_BYTES_MAX: u64 = 256 * 1024 * 1024;
 /// The questions of each group in a preview.
 const QUESTIONS_SHOWN_MAX: usize = 10;
+const PROGRESS_EVERY: Duration = Duration::from_secs(1);
 
 /// The arguments of an import.
 #[derive(Debug, Args)]
@@ -65,7 +69,9 @@ impl ImportOptions {
     ) -> Result<(), Failed> {
         let Upload { name, bytes, notes } = self.upload()?;
         let path = self.path(noun, &name, answers);
-        let send = |dry_run: bool| call.send(Method::Post, &format!("{path}&dry_run={dry_run}"), &bytes);
+        let send = |dry_run: bool| {
+            with_progress(call, || call.send(Method::Post, &format!("{path}&dry_run={dry_run}"), &bytes))
+        };
         if !as_json && !notes.is_empty() {
             writeln!(out, "{}\n", notes.join("\n"))?;
         }
@@ -159,6 +165,29 @@ impl ImportOptions {
     fn failed(&self, error: &dyn Display) -> Failed {
         Failed::Reason(format!("{}: {error}", self.file.display()))
     }
+}
+
+/// Shows the node's progress in a terminal, unless the request is answered soon.
+fn with_progress<T>(call: &Call, request: impl FnOnce() -> T) -> T {
+    let (running, ended) = mpsc::sync_channel::<()>(0);
+    let show = move || {
+        let mut shown = String::new();
+        while ended.recv_timeout(PROGRESS_EVERY) == Err(RecvTimeoutError::Timeout) {
+            let progress = call.get("/api/v1/import-progress").and_then(read);
+            let Ok(ImportProgressView { step, percent }) = progress else { continue };
+            let line = percent.map_or_else(|| format!("{step} ..."), |percent| format!("{step}: {percent} %"));
+            if !step.is_empty() && std::mem::replace(&mut shown, line) != shown {
+                eprintln!("{shown}");
+            }
+        }
+    };
+    std::thread::scope(|scope| {
+        let _running = running;
+        if std::io::stderr().is_terminal() {
+            scope.spawn(show);
+        }
+        request()
+    })
 }
 
 fn preview(out: &mut impl Write, noun: &str, view: &ImportView) -> Result<(), Failed> {

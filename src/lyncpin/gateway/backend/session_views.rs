@@ -1,21 +1,18 @@
 //! Sessions as administrators see them: searched, sorted, and with names out of the phone book.
 
-use std::collections::BTreeMap;
-
 use lyncpin_core::numbers::device::is_address;
 use lyncpin_core::people::phone_book::{PhoneBook, sort_key};
 use lyncpin_core::session::Session;
 use lyncpin_core::session::call::Call;
-use lyncpin_core::sort_order::SortOrder;
+use lyncpin_core::sort_order::{SortOrder, first_page};
 use lyncpin_http::{CallView, RefusedPhoneView, RefusedPhonesView, ServerPhonesView, SessionView};
 use lyncpin_node::actor::node::refusals::RefusedPhone;
 use lyncpin_node::actor::record;
-use lyncpin_node::store::{Loaded, Records};
+use lyncpin_node::store::Loaded;
 use lyncpin_node::trace::{masked, masked_head};
 use lyncpin_people::files::is_generated;
+use lyncpin_people::phone_book::phone_states::SessionSummary;
 use lyncpin_protocol::id::SessionId;
-use serde::Deserialize;
-use serde::de::IgnoredAny;
 
 use super::NodeBackend;
 use crate::gateway::routes::status::SessionColumn;
@@ -52,17 +49,16 @@ impl NodeBackend {
         let like = like.to_ascii_lowercase();
         let records = &self.node.records;
         let book = self.features.users.list.phone_book_at_hand();
-        let mut found = Vec::new();
-        for summary in session_summaries(records) {
-            if summary.value.is_like(&like) {
-                let place = order.map(|order| order.place(self.session_key(&summary, order.column, &book)));
-                found.push((place, summary.value.appearance.sip, summary.key));
-            }
-        }
-        let total = found.len();
-        found.sort();
+        let sessions = self.features.users.states.sessions(records);
+        let found = sessions.iter().filter(|(_, session)| session.searched.contains(&like)).map(|(key, session)| {
+            (order.map(|order| order.place(self.session_key(key, session, order.column, &book))), &session.sip, key)
+        });
+        let (page, total) = first_page(found, max);
+        let keys = Vec::from_iter(page.into_iter().map(|(_, _, key)| key.clone()));
+        drop(sessions);
+
         let mut views = Vec::new();
-        for (_, _, key) in found.iter().take(max) {
+        for key in &keys {
             // A session that has ended meanwhile is left out.
             if let Ok(Some(loaded)) = records.load::<Session>(key) {
                 views.push(self.session_view(&loaded, &book));
@@ -78,15 +74,19 @@ impl NodeBackend {
     }
 
     /// A session's value in a column, in the form in which it is compared.
-    fn session_key(&self, summary: &Loaded<SessionSummary>, column: SessionColumn, book: &PhoneBook) -> Option<String> {
-        let SessionSummary { appearance, link, calls, .. } = &summary.value;
+    fn session_key(
+        &self,
+        key: &str,
+        session: &SessionSummary,
+        column: SessionColumn,
+        book: &PhoneBook,
+    ) -> Option<String> {
+        let SessionSummary { sip, device, link, calls_count, .. } = session;
         match column {
-            SessionColumn::User => {
-                sort_key(book.name_of(&appearance.sip).unwrap_or(appearance.sip.trim_start_matches("sip:")))
-            }
-            SessionColumn::Device => sort_key(&appearance.device),
-            SessionColumn::Calls => (!calls.is_empty()).then(|| format!("{:06}", calls.len())),
-            SessionColumn::Node => sort_key(&self.node.records.node_of(summary.owner)?),
+            SessionColumn::User => sort_key(book.name_of(sip).unwrap_or(sip.trim_start_matches("sip:"))),
+            SessionColumn::Device => sort_key(device),
+            SessionColumn::Calls => (*calls_count > 0).then(|| format!("{calls_count:06}")),
+            SessionColumn::Node => sort_key(&self.node.records.node_of(self.node.records.owner_of(key)?)?),
             SessionColumn::Link => sort_key(link),
         }
     }
@@ -135,32 +135,4 @@ fn call_view(session: &Session, id: &str, call: &Call, book: &PhoneBook) -> Call
         names,
         since_ms: session.calls_began.get(id).map(|at| at.0),
     }
-}
-
-/// Read for all sessions; the full record is decoded only for those that match.
-#[derive(Debug, Deserialize)]
-pub(super) struct SessionSummary {
-    pub appearance: AppearanceSummary,
-    pub line: String,
-    pub link: String,
-    pub calls: BTreeMap<String, IgnoredAny>,
-}
-
-#[derive(Debug, Deserialize)]
-pub(super) struct AppearanceSummary {
-    pub sip: String,
-    pub device: String,
-}
-
-impl SessionSummary {
-    /// Whether user, device or line contains `like`, which is in lower case.
-    pub fn is_like(&self, like: &str) -> bool {
-        let texts = [&self.appearance.sip, &self.appearance.device, &self.line];
-        texts.iter().any(|text| text.to_ascii_lowercase().contains(like))
-    }
-}
-
-/// All sessions of all nodes, except unreadable records.
-pub(super) fn session_summaries(records: &Records) -> impl Iterator<Item = Loaded<SessionSummary>> {
-    records.load_partial::<Session, SessionSummary>(record::PREFIX).filter_map(Result::ok)
 }

@@ -5,15 +5,13 @@ use std::time::Duration;
 use lyncpin_core::people::user_index::{UserIndex, address_of_record};
 use lyncpin_http::{ApiError, Backend, Refusal};
 use lyncpin_node::actor::record;
-use lyncpin_node::store::Loaded;
 use lyncpin_node::trace::{Filter, LineKind, Tracing};
 use lyncpin_protocol::id::SessionId;
 
 use super::NodeBackend;
-use super::session_views::{SessionSummary, session_summaries};
 use crate::gateway::routes::trace::TraceRequest;
 
-/// Traces the messages of one user until the result is dropped. Reads every record, so call it as a scan.
+/// Traces the messages of one user until the result is dropped. It searches all sessions, so call it as a scan.
 pub(crate) fn follow(backend: &dyn Backend, mut request: TraceRequest) -> Result<Tracing, ApiError> {
     let Some(NodeBackend { node, name, features, .. }) = NodeBackend::of(backend) else {
         return Err(Refusal::TracesNoUser { who: request.who }.into());
@@ -25,9 +23,9 @@ pub(crate) fn follow(backend: &dyn Backend, mut request: TraceRequest) -> Result
     let whom = found(&node.session_config.load().user_index, who)
         .ok_or_else(|| Refusal::UnknownUser { who: who.to_owned() })?;
     let mut served_by = Vec::new();
-    for Loaded { key, value: SessionSummary { appearance, .. }, owner, .. } in session_summaries(&node.records) {
-        if whom.has(&appearance.sip, &appearance.device) {
-            let owner = node.records.node_of(owner);
+    for (key, session) in features.users.states.sessions(&node.records).iter() {
+        if whom.has(&session.sip, &session.device) {
+            let owner = node.records.owner_of(key).and_then(|owner| node.records.node_of(owner));
             served_by.push(owner.map_or_else(|| "nobody".to_owned(), |node| node.to_string()));
             whom.meet(SessionId::new(key.trim_start_matches(record::PREFIX)));
         }

@@ -9,7 +9,7 @@
 //! | any other | ends |
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
 use lyncpin_core::people::user_index::Appearance;
@@ -58,6 +58,21 @@ impl Watches {
             }
         }
         self.followed = phones;
+    }
+
+    /// Changes only these phones. Those that `wanted` lacks are no longer followed.
+    pub(super) fn follow_some(&mut self, phones: &BTreeSet<u64>, mut wanted: Phones, now: Timestamp) {
+        for phone in phones {
+            match wanted.remove(phone) {
+                Some(entry) => self.followed.insert(*phone, entry),
+                None => self.followed.remove(phone),
+            };
+            self.unsettled.entry(*phone).or_insert(now);
+        }
+    }
+
+    pub(super) fn followed_count(&self) -> usize {
+        self.followed.len()
     }
 
     /// `user`: the key of the user's record. `None`: the user is not signed in, or has no phone.

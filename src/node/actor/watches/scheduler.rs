@@ -30,7 +30,7 @@ const ROUND: Duration = Duration::from_millis(100);
 const AT_ONCE: usize = 256;
 /// A node that is not the oldest waits this long before it begins a watch.
 const SECOND_CHOICE_MS: u64 = 2_000;
-/// Shortest time between two readings of all users.
+/// Shortest time between two readings of the users.
 const USERS_EVERY_MS: u64 = 1_000;
 
 /// The phones whose calls the settings let a node follow.
@@ -82,13 +82,15 @@ pub struct WatchScheduler {
     node: Arc<Node>,
     set_alert: SetAlert,
     scope: Scope,
-    /// The list from which the wanted phones were taken. `None`: a choice has changed since.
+    /// The list from which the wanted phones were taken. `None`: all users must be read again.
     users: Option<Arc<UserIndex>>,
     users_read_at: Timestamp,
     /// The readers of calls at that time.
     readers: Option<Arc<BTreeSet<String>>>,
     /// The chosen phones at that time, by the key of the person's record.
     choices: HashMap<String, Choice>,
+    /// The keys of the people who have chosen another phone since.
+    rechosen: BTreeSet<String>,
 }
 
 impl WatchScheduler {
@@ -104,6 +106,7 @@ impl WatchScheduler {
             users_read_at: Timestamp(0),
             readers: None,
             choices: HashMap::new(),
+            rechosen: BTreeSet::new(),
         };
         let mut scheduler = scheduler.run_blocking(Self::read_sessions).await;
 
@@ -164,7 +167,7 @@ impl WatchScheduler {
             && let Some(user) = key.strip_prefix(user_profile::PREFIX)
             && user_profile::choice(&self.node.records, user).as_ref() != self.choices.get(key)
         {
-            self.users = None;
+            self.rechosen.insert(key.to_owned());
         }
         if key.starts_with(record::WATCHES)
             && let Some(watch) = record::id_of(key)
@@ -178,41 +181,83 @@ impl WatchScheduler {
         let is_current =
             self.users.as_ref().is_some_and(|users| Arc::ptr_eq(users, &self.node.session_config.load().user_index));
         let readers = self.node.call_feed.readers.load();
-        let is_current = is_current && self.readers.as_ref().map(Arc::as_ptr) == readers.as_ref().map(Arc::as_ptr);
+        let has_same_readers = self.readers.as_ref().map(Arc::as_ptr) == readers.as_ref().map(Arc::as_ptr);
+        let is_current = is_current && has_same_readers && self.rechosen.is_empty();
         !self.is_idle() && !is_current && self.node.clock.now().ms_from(self.users_read_at) >= USERS_EVERY_MS
     }
 
     fn read_users(&mut self) {
         let users = self.node.session_config.load().user_index.clone();
-        self.choices = user_profile::choices(&self.node.records).collect();
-        self.readers = self.node.call_feed.readers.load_full();
-        let has_reader = |user: &str| self.readers.as_ref().is_some_and(|all| all.contains(&user_profile::key(user)));
-        // In the same order on every node, so that all want the same user for a shared phone.
-        let mut names: BTreeSet<&str> = users.iter().map(|entry| entry.sip).collect();
-        names.retain(|user| !self.scope.needs_reader || has_reader(user));
-        let phones = names.iter().flat_map(|user| own_phones(&users, user, self.choices.get(&user_profile::key(user))));
+        if self.read_changed_users(&users).is_none() {
+            self.read_all_users(&users);
+        }
+        self.users_read_at = self.node.clock.now();
+        self.users = Some(users);
+    }
 
-        let mut wanted = Phones::new();
-        // Half of `sessions_max` is reserved for clients.
-        let max = self.node.sessions_max / 2;
-        let mut left_out = 0;
+    /// `None`: it is not known who has changed, or the limit may leave phones out.
+    fn read_changed_users(&mut self, users: &UserIndex) -> Option<()> {
+        let former_readers = std::mem::replace(&mut self.readers, self.node.call_feed.readers.load_full());
+        let (mut keys, former) = (std::mem::take(&mut self.rechosen), self.users.take()?);
+        keys.extend(users.changes_since(&former)?.map(|entry| user_profile::key(entry.sip)));
+        match (&former_readers, &self.readers) {
+            (Some(before), Some(now)) => keys.extend(before.symmetric_difference(now).cloned()),
+            (None, None) => {}
+            _ => return None,
+        }
+
+        let mut concerned = Vec::new();
+        for key in keys {
+            let user = &key[user_profile::PREFIX.len()..];
+            concerned.extend(own_phones(&former, user, self.choices.remove(&key).as_ref()));
+            let chosen = user_profile::choice(&self.node.records, user);
+            concerned.extend(own_phones(users, user, chosen.as_ref()));
+            self.choices.extend(chosen.map(|chosen| (key, chosen)));
+        }
+        if self.node.watches.lock().followed_count() + concerned.len() > self.phones_max() {
+            return None;
+        }
+        let sharers =
+            concerned.iter().flat_map(|phone| users.entries_of_device(&phone.device, phone.system.as_deref()));
+        let (wanted, _) = self.wanted_phones(users, sharers.map(|entry| entry.sip).collect());
+        let phones = concerned.iter().map(Appearance::phone_hash).collect();
+        self.node.watches.lock().follow_some(&phones, wanted, self.node.clock.now());
+        Some(())
+    }
+
+    fn read_all_users(&mut self, users: &UserIndex) {
+        self.choices = user_profile::choices(&self.node.records).collect();
+        let (wanted, left_out) = self.wanted_phones(users, users.iter().map(|entry| entry.sip).collect());
+        let alert = (left_out > 0).then(|| {
+            let message = format!("only {} of {} phones are watched", wanted.len(), wanted.len() + left_out);
+            let remedy = "raise [sip] sessions_max to twice the number of phones";
+            Alert::new(AlertKind::PhonesUnwatched, message, remedy)
+        });
+        (self.set_alert)(alert);
+        self.node.watches.lock().follow(wanted, self.node.clock.now());
+    }
+
+    /// The phones to follow for these users, and the number of those beyond the limit. The users are in the same order on
+    /// every node, so that all want the same one for a shared phone.
+    fn wanted_phones(&self, users: &UserIndex, mut names: BTreeSet<&str>) -> (Phones, usize) {
+        let has_reader = |user: &str| self.readers.as_ref().is_some_and(|all| all.contains(&user_profile::key(user)));
+        names.retain(|user| !self.scope.needs_reader || has_reader(user));
+        let phones = names.iter().flat_map(|user| own_phones(users, user, self.choices.get(&user_profile::key(user))));
+
+        let (mut wanted, mut left_out) = (Phones::new(), 0);
         for phone in phones.filter(|phone| self.scope.systems.contains(&phone.system)) {
-            if wanted.len() < max || wanted.contains_key(&phone.phone_hash()) {
+            if wanted.len() < self.phones_max() || wanted.contains_key(&phone.phone_hash()) {
                 wanted.entry(phone.phone_hash()).or_insert(phone);
             } else {
                 left_out += 1;
             }
         }
+        (wanted, left_out)
+    }
 
-        let alert = (left_out > 0).then(|| {
-            let message = format!("only {max} of {} phones are watched", max + left_out);
-            let remedy = "raise [sip] sessions_max to twice the number of phones";
-            Alert::new(AlertKind::PhonesUnwatched, message, remedy)
-        });
-        (self.set_alert)(alert);
-        self.users_read_at = self.node.clock.now();
-        self.node.watches.lock().follow(wanted, self.users_read_at);
-        self.users = Some(users);
+    /// Half of `sessions_max` is reserved for clients.
+    fn phones_max(&self) -> usize {
+        self.node.sessions_max / 2
     }
 
     async fn act(&mut self) {

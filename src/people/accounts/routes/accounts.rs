@@ -3,9 +3,9 @@
 use axum::extract::{Path, State};
 use axum::{Extension, Json};
 use lyncpin_core::people::access::Role;
-use lyncpin_core::people::user_index::{address_of_record, user_hash};
+use lyncpin_core::people::user_index::address_of_record;
 use lyncpin_http::auth::identity::Identity;
-use lyncpin_http::backend::{ApiError, Backend};
+use lyncpin_http::backend::ApiError;
 use lyncpin_http::exchange::{JsonBody, RequestBody};
 use lyncpin_http::routes::audit::Audit;
 use lyncpin_http::routes::openapi::{Executed, Failed, Refused};
@@ -13,6 +13,7 @@ use lyncpin_http::routes::state::{AdminState, Shared};
 use lyncpin_http::routes::table::RouteTable;
 use lyncpin_http::view::Done;
 use lyncpin_node::clock::now_ms;
+use lyncpin_node::runtime::run_blocking;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa_axum::routes;
@@ -24,8 +25,8 @@ use crate::accounts::phone_problem::PhoneError;
 use crate::accounts::profile_owners::{Release, release_local};
 use crate::accounts::records::SiteAccounts;
 use crate::registry::People;
-use crate::user_list::ListedEntry;
 use crate::user_list::feature::Users;
+use crate::user_list::source_rows;
 
 pub(super) fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(list), Role::Administrator, Audit::None);
@@ -106,12 +107,8 @@ fn check_user(account: &Account) -> Result<(), ApiError> {
 /// A warning if the user list lacks this user. It is no fault: the user may be added later.
 async fn unknown_user(state: &AdminState, user: Option<String>) -> Option<String> {
     let user = user?;
-    let key = user_hash(&user);
-    let is_listed = move |backend: &dyn Backend| {
-        let is_user = |entry: ListedEntry| user_hash(&entry.user.appearance.sip) == key;
-        backend.feature::<Users>().is_ok_and(|users| users.list.entries().any(is_user))
-    };
-    let is_listed = state.scans.run(state.backend(), is_listed).await.ok()?;
+    let (list, address) = (state.backend().feature::<Users>().ok()?.list.clone(), user.clone());
+    let is_listed = run_blocking(move || !source_rows::masked_at(&list, &address).is_empty()).await;
     if is_listed {
         return None;
     }
@@ -132,7 +129,7 @@ async fn list(State(state): Shared) -> Result<Json<Vec<AccountView>>, ApiError> 
         sign_ins: loaded.sign_ins_of(&account.name, now_ms),
         user: account.user.clone(),
     };
-    Ok(Json(loaded.accounts().iter().map(view).collect()))
+    Ok(Json(loaded.sorted_accounts().into_iter().map(view).collect()))
 }
 
 /// Add an account.

@@ -10,7 +10,6 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
 use lyncpin_core::people::access::Role;
-use lyncpin_core::people::user_index::user_hash;
 use lyncpin_core::people::user_list::{ListedUser, Source};
 use lyncpin_http::Refusal;
 use lyncpin_http::auth::identity::Identity;
@@ -36,8 +35,9 @@ use crate::identity::Description;
 use crate::registry::People;
 use crate::user_list::feature::Users;
 use crate::user_list::routes::list::{Invalid, dial_plan, field_problems, listed, manual_user, unfit};
+use crate::user_list::source_rows::{self, SourceRow};
 use crate::user_list::view::{EnteredUser, FieldProblemView};
-use crate::user_list::{ListedEntry, UserList, shared_phone};
+use crate::user_list::{UserList, shared_phone};
 
 pub(super) fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(add), Role::Operator, Audit::DetailedChange("added a person"));
@@ -179,10 +179,8 @@ fn checked_user(backend: &dyn Backend, entry: EnteredUser) -> Result<ListedUser,
 /// Any other person gets a new one.
 fn address_for(list: &UserList, user: &ListedUser) -> String {
     let row = Description { address: None, ..user.into() };
-    let mut taken = BTreeSet::new();
     let mut proved = BTreeSet::new();
-    for ListedEntry { source, user: entry, .. } in list.entries() {
-        taken.extend(user_hash(&entry.appearance.sip));
+    for SourceRow { source, user: entry, .. } in source_rows::resembling(list, &row) {
         let before = Description::from(&entry);
         let is_same = before.shares_name(&row) && before.likeness(&row) > 1 && before.shared_key(&row).is_some();
         if source == Source::Manual && is_same {
@@ -194,6 +192,7 @@ fn address_for(list: &UserList, user: &ListedUser) -> String {
     {
         return only;
     }
+    let mut taken = list.index().catalogue().rows().iter().map(|row| row.user).collect();
     unused_address(&user.person.name, &user.appearance, &mut taken)
 }
 
@@ -234,7 +233,8 @@ async fn store(state: &AdminState, user: ListedUser, account: Option<Account>) -
     let mut warnings = Vec::from_iter(run_blocking(move || shared_phone(&list, entry)).await);
     let is_new = manual_user(state, appearance.clone()).await.is_none();
     people.around(users.save_user(user, 0)).await?;
-    let (id, version) = manual_user(state, appearance).await.map(|saved| (saved.id, saved.version)).unwrap_or_default();
+    let (id, version) =
+        manual_user(state, appearance).await.map(|saved| (saved.user.id, saved.revision)).unwrap_or_default();
     let Some(account) = account else { return Ok(AddedPerson { id, done, warnings }) };
 
     let incomplete = |error: ApiError| ApiError::failed(AccountRefusal::Incomplete(error));

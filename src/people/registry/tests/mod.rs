@@ -7,12 +7,14 @@ mod history;
 mod leavers;
 mod misread;
 mod model;
+mod scopes;
 mod stories;
 mod successors;
 mod unreadable;
 
 use lyncpin_config::Config;
 use lyncpin_core::call_records::call_journal::PhoneCall;
+use lyncpin_core::people::person_id::Address;
 use lyncpin_core::people::user_list::{ListedUser, Source};
 use lyncpin_http::Role;
 use lyncpin_node::store::{FencedStore, MemoryStore, Records};
@@ -53,6 +55,7 @@ impl People {
             file: Arc::new(UsersFileWatch::open(&Config::default(), &Default::default()).unwrap().0),
             accounts: Arc::new(SiteAccounts::new(records.clone())),
             calls: CallFeed::new(records.clone(), clock, config),
+            tracker: Arc::new(Tracker::new(records.clone())),
             registry: PersonRegistry(records),
             clock,
             serves_alone: false,
@@ -60,6 +63,7 @@ impl People {
             page_url: Some("https://phone.x.test".into()),
             registration: None,
             notices: AtomicU64::default(),
+            whole_reviews: AtomicU64::default(),
             reviewed: tokio::sync::Mutex::default(),
             last_review: parking_lot::Mutex::default(),
             answering: tokio::sync::Mutex::default(),
@@ -71,6 +75,7 @@ impl People {
     pub fn restart(&mut self, registration: Option<&str>) {
         self.migration = Migration::new(&self.registry.0, false);
         self.registration = registration.map(str::to_owned);
+        self.tracker = Arc::new(Tracker::new(self.registry.0.clone()));
         self.reviewed = tokio::sync::Mutex::default();
         self.last_review = parking_lot::Mutex::default();
     }

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::*;
 use crate::registry::machine::AddressRecord;
-use crate::registry::review::phone_records;
+use crate::registry::scope::phone_records;
 
 /// An address record with any content.
 #[derive(Clone, PartialEq, Serialize, Deserialize)]

@@ -2,6 +2,7 @@
 
 mod identities;
 mod plan;
+pub mod progress;
 pub(crate) mod queue;
 pub(crate) mod upload;
 
@@ -53,6 +54,7 @@ pub(crate) struct File(());
 
 pub(super) fn declare(table: &mut RouteTable<AdminState>, imports: Arc<ImportQueue>) {
     table.add(routes!(import).layer(Extension(imports)), Role::Operator, Audit::DetailedChange("imported users"));
+    progress::declare(table);
 }
 
 /// The query parameters that control how a file is read and applied.
@@ -141,6 +143,7 @@ async fn import(
     let users = Users::for_change(&*state.backend())?;
     let limits = &users.config.users;
     let (bytes, permit) = imports.receive(request, limits).await?;
+    let running = users.list.progress.begin();
     let Upload { name, bytes, sheets, notes, is_ambiguous } = Upload::from_file(name, bytes, sheet, limits).await?;
     let encoding = encoding.filter(|_| sheets.is_empty());
     if replace && is_ambiguous {
@@ -175,6 +178,8 @@ async fn import(
         Err(unanswered) => return Ok(unanswered.into_response()),
     };
 
+    // It must end before the next import begins.
+    let _running = running;
     plan.view.version = shown;
     plan.view.sheets = sheets;
     plan.view.workbook = notes;

@@ -1,125 +1,185 @@
-//! Which users each record has. After a change, only those are merged again.
+//! Finds the rows of some users without reading all, and tells which rows have changed.
+//!
+//! Each changed row raises the *revision*. After a large change, or a change of this node's file, it is not known which
+//! users are concerned, and the readers of the index read all rows.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::hash::{DefaultHasher, Hash, Hasher};
+mod catalogue;
+
+use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
-use lyncpin_core::people::user_list::SourceEntry;
-use lyncpin_node::store::Record;
+use lyncpin_core::people::user_index::user_hash;
+use lyncpin_core::people::user_list::Source;
+use lyncpin_node::store::{Parts, Record};
+use parking_lot::MutexGuard;
 
-/// Takes 16 bytes an entry.
+pub(crate) use self::catalogue::{Catalogue, RowSummary};
+use super::UserList;
+use super::file_source::{file_rows_of, source_users};
+use super::records::{PREFIX, source_of};
+use super::source_rows::{SourceRow, rows_in};
+use crate::files::FileUsers;
+
+/// A change of more records, or of more users, is a large one.
+const CHANGED_MAX: usize = 256;
+/// Changed rows that are remembered.
+const CHANGES_MAX: usize = 4 * CHANGED_MAX;
+
 #[derive(Default)]
-pub(crate) struct Index(BTreeMap<Arc<str>, Seen>);
-
-struct Seen {
-    version: u64,
-    /// The user and a hash of each entry. Sorted.
-    entries: Box<[(u64, u64)]>,
+pub(crate) struct Index {
+    stored: Parts<Record>,
+    /// The digest of this node's file, and whether its users count instead of the stored ones.
+    file: Option<(u64, bool)>,
+    local: Option<FileUsers>,
+    revision: u64,
+    /// The last one has led to the present revision.
+    changes: VecDeque<Change>,
+    /// `None`: no reader has needed it since the last large change.
+    catalogue: Option<Catalogue>,
 }
 
-impl Seen {
-    fn has(&self, user: u64) -> bool {
-        self.entries.binary_search_by_key(&user, |(one, _)| *one).is_ok()
+/// An edited row is removed and added.
+struct Change {
+    row: SourceRow,
+    is_added: bool,
+}
+
+/// The [`user_hash`] of a row. All rows without an address have 0.
+pub(crate) fn user_in(row: &SourceRow) -> u64 {
+    user_hash(&row.user.appearance.sip).unwrap_or_default()
+}
+
+impl UserList {
+    /// The index, with all changes that this node has stored. Call it on a thread that serves no session.
+    pub(crate) fn index(&self) -> MutexGuard<'_, Index> {
+        let mut index = self.index.lock();
+        let file = self.local_file();
+        let is_local = self.counts(&file);
+        let is_same_file = index.file.replace((file.digest, is_local)) == Some((file.digest, is_local));
+        index.local = is_local.then_some(file.users);
+
+        let keep = |record: &Record| source_of(&record.key).map(|_| record.clone());
+        let mut changed = index.stored.refresh(self.records(), PREFIX, keep);
+        changed.retain(|(key, _)| index.counts(key));
+        if !is_same_file || index.note(changed).is_none() {
+            index.revision += 1;
+            index.changes.clear();
+            index.catalogue = None;
+        }
+        index
     }
 }
 
 impl Index {
-    /// The records that have changed since they were put here, and the keys of those that are gone.
-    pub fn changes<'r>(&self, records: &'r [Record]) -> (Vec<&'r Record>, Vec<Arc<str>>) {
-        let is_known = |record: &&Record| self.0.get(&record.key).is_some_and(|seen| seen.version == record.version);
-        let changed = records.iter().filter(|record| !is_known(record)).collect();
-        let all = self.0.len() + records.iter().filter(|record| !self.0.contains_key(&record.key)).count();
-        if all == records.len() {
-            return (changed, Vec::new());
+    fn counts(&self, key: &str) -> bool {
+        source_of(key).is_some_and(|source| source != Source::File || self.local.is_none())
+    }
+
+    /// `changed`: each key with its former record. `None`: the change is a large one.
+    fn note(&mut self, changed: Vec<(Arc<str>, Option<Record>)>) -> Option<()> {
+        if changed.len() > CHANGED_MAX {
+            return None;
         }
-        let present: BTreeSet<&Arc<str>> = records.iter().map(|record| &record.key).collect();
-        (changed, self.0.keys().filter(|key| !present.contains(key)).cloned().collect())
+        let (mut users, mut keys) = (BTreeSet::new(), BTreeSet::new());
+        for (key, former) in changed {
+            let [before, now] =
+                [former.as_ref(), self.stored.get(&key)].map(|one| one.map(rows_in).unwrap_or_default());
+            for (one, other, is_added) in [(&before, &now, false), (&now, &before, true)] {
+                for (row, _) in one.iter().filter(|ranked| !other.contains(ranked)) {
+                    users.insert(user_hash(&row.user.appearance.sip)?);
+                    self.changes.push_back(Change { row: row.clone(), is_added });
+                    self.revision += 1;
+                }
+            }
+            keys.insert(key);
+        }
+        if users.len() > CHANGED_MAX {
+            return None;
+        }
+        self.changes.drain(..self.changes.len().saturating_sub(CHANGES_MAX));
+        if let Some(mut catalogue) = self.catalogue.take_if(|_| !users.is_empty()) {
+            keys.extend(catalogue.keys_of(&users));
+            catalogue.remove(&users);
+            catalogue.extend(self.rows_at(&keys, &users));
+            self.catalogue = Some(catalogue);
+        }
+        Some(())
     }
 
-    /// Notes the present entries of a record. Returns the users with other entries than before.
-    pub fn put(&mut self, record: &Record, entries: &[SourceEntry]) -> BTreeSet<u64> {
-        let mut present: Vec<(u64, u64)> = entries.iter().map(|entry| (entry.user(), fingerprint(entry))).collect();
-        present.sort_unstable();
-        let seen = Seen { version: record.version, entries: present.into() };
-        let changed = |one: &Seen, other: &Seen| {
-            let is_new = |entry: &&(u64, u64)| other.entries.binary_search(entry).is_err();
-            one.entries.iter().filter(is_new).map(|(user, _)| *user).collect::<BTreeSet<u64>>()
-        };
-        let nothing = Seen { version: 0, entries: Box::default() };
-        let previous = self.0.get(&record.key).unwrap_or(&nothing);
-        let users = &changed(previous, &seen) | &changed(&seen, previous);
-        self.0.insert(record.key.clone(), seen);
-        users
+    pub fn revision(&self) -> u64 {
+        self.revision
     }
 
-    /// Returns the users that the record had.
-    pub fn remove(&mut self, key: &str) -> BTreeSet<u64> {
-        self.0.remove(key).into_iter().flat_map(|seen| seen.entries).map(|(user, _)| user).collect()
+    fn changes_after(&self, revision: u64) -> Option<impl DoubleEndedIterator<Item = &Change>> {
+        let count = self.revision.checked_sub(revision)? as usize;
+        Some(self.changes.range(self.changes.len().checked_sub(count)?..))
     }
 
-    /// The records with entries of any of these users.
-    pub fn records_of(&self, users: &BTreeSet<u64>) -> BTreeSet<Arc<str>> {
-        let having = self.0.iter().filter(|(_, seen)| users.iter().any(|user| seen.has(*user)));
-        having.map(|(key, _)| key.clone()).collect()
+    /// The rows that were added or removed after this revision. `None`: any row may have been.
+    pub fn changed_rows(&self, revision: u64) -> Option<impl Iterator<Item = &SourceRow>> {
+        Some(self.changes_after(revision)?.map(|change| &change.row))
     }
 
-    /// The records with entries of this user, among those whose keys have this prefix.
-    pub fn records_under(&self, prefix: &str, user: u64) -> Vec<Arc<str>> {
-        let under = self.0.range(Arc::<str>::from(prefix)..).take_while(|(key, _)| key.starts_with(prefix));
-        under.filter(|(_, seen)| seen.has(user)).map(|(key, _)| key.clone()).collect()
+    /// The records whose rows count.
+    pub fn records(&self) -> impl Iterator<Item = &Record> {
+        self.stored.iter().filter(|(key, _)| self.counts(key)).map(|(_, record)| record)
     }
 
-    pub fn clear(&mut self) {
-        self.0.clear();
+    /// The users of this node's file, if they count.
+    pub fn local_users(&self) -> Option<FileUsers> {
+        self.local.clone()
     }
 
-    pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
+    pub fn catalogue(&mut self) -> &Catalogue {
+        let catalogue = self.catalogue.take().unwrap_or_else(|| {
+            let in_file = self.local_users().into_iter().flat_map(source_users);
+            let in_file = in_file.map(|one| (None, SourceRow::new(Source::File, one.user, one.employee_id)));
+            let mut catalogue = Catalogue::default();
+            catalogue.extend(self.records().flat_map(keyed_rows).chain(in_file));
+            catalogue
+        });
+        self.catalogue.insert(catalogue)
+    }
+
+    /// The records with rows of these users.
+    pub fn records_of(&mut self, users: &BTreeSet<u64>) -> Vec<Record> {
+        let keys = self.catalogue().keys_of(users);
+        keys.iter().filter_map(|key| self.stored.get(key).cloned()).collect()
+    }
+
+    /// The rows of these users, in the order in which their sources count.
+    pub fn rows_of(&mut self, users: &BTreeSet<u64>) -> Vec<SourceRow> {
+        let keys = self.catalogue().keys_of(users);
+        let mut rows = Vec::from_iter(self.rows_at(&keys, users).map(|(_, row)| row));
+        rows.sort_by_key(|row| row.source);
+        rows
+    }
+
+    /// The rows that these users had at a recent revision.
+    pub fn former_rows_of(&mut self, users: &BTreeSet<u64>, revision: u64) -> Option<Vec<SourceRow>> {
+        let mut rows = self.rows_of(users);
+        for Change { row, is_added } in self.changes_after(revision)?.rev() {
+            match is_added {
+                _ if !users.contains(&user_in(row)) => {}
+                true => _ = rows.remove(rows.iter().position(|other| other == row)?),
+                false => rows.push(row.clone()),
+            }
+        }
+        Some(rows)
+    }
+
+    fn rows_at<'i>(
+        &'i self,
+        keys: &'i BTreeSet<Arc<str>>,
+        users: &'i BTreeSet<u64>,
+    ) -> impl Iterator<Item = (Option<Arc<str>>, SourceRow)> {
+        let stored = keys.iter().filter_map(|key| self.stored.get(key)).flat_map(keyed_rows);
+        let in_file = self.local.iter().flat_map(|file| file_rows_of(file, users));
+        let in_file = in_file.map(|(_, one)| (None, SourceRow::new(Source::File, one.user, one.employee_id)));
+        stored.filter(|(_, row)| users.contains(&user_in(row))).chain(in_file)
     }
 }
 
-fn fingerprint(entry: &SourceEntry) -> u64 {
-    let mut hasher = DefaultHasher::new();
-    let appearance = entry.appearance.borrowed();
-    let texts = [&entry.id, appearance.sip, appearance.line, appearance.device];
-    (texts, appearance.partition, appearance.system, appearance.licensed, entry.rank).hash(&mut hasher);
-    hasher.finish()
-}
-
-#[cfg(test)]
-mod tests {
-    use lyncpin_core::people::user_index::{Appearance, user_hash};
-    use lyncpin_core::people::user_list::Source;
-    use lyncpin_node::store::Incarnation;
-
-    use super::*;
-
-    fn record(key: &str, version: u64) -> Record {
-        Record { key: key.into(), owner: Incarnation(1), version, claims: Default::default(), body: Vec::new().into() }
-    }
-
-    fn entry(user: &str, device: &str) -> SourceEntry {
-        let appearance = Appearance::new(format!("sip:{user}@contoso.com"), "tel:5101", device);
-        SourceEntry { source: Source::ActiveDirectory, id: user.into(), rank: 0, appearance }
-    }
-
-    #[test]
-    fn a_change_names_the_users_concerned_and_the_other_records_that_have_them() {
-        let users = |names: &[&str]| {
-            names.iter().filter_map(|name| user_hash(&format!("{name}@contoso.com"))).collect::<BTreeSet<u64>>()
-        };
-        let mut index = Index::default();
-        let records = [record("a", 1), record("b", 2)];
-        index.put(&records[0], &[entry("alice", "1"), entry("bob", "2")]);
-        assert_eq!(index.put(&records[1], &[entry("alice", "3")]), users(&["alice"]));
-        let (changed, gone) = index.changes(&records);
-        assert_eq!((changed.len(), gone.len()), (0, 0));
-        let next = [record("a", 3), record("c", 4)];
-        let (changed, gone) = index.changes(&next);
-        assert_eq!((changed, gone), (next.iter().collect(), vec!["b".into()]));
-        assert_eq!(index.put(&next[0], &[entry("alice", "1"), entry("bob", "4")]), users(&["bob"]));
-        assert_eq!(index.records_of(&users(&["alice"])), BTreeSet::from(["a", "b"].map(Arc::<str>::from)));
-        assert_eq!(index.remove("b"), users(&["alice"]));
-        assert_eq!(index.records_of(&users(&["carol"])).len(), 0);
-    }
+fn keyed_rows(record: &Record) -> impl Iterator<Item = (Option<Arc<str>>, SourceRow)> {
+    rows_in(record).into_iter().map(|(row, _)| (Some(record.key.clone()), row))
 }

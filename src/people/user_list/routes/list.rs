@@ -19,13 +19,16 @@ use lyncpin_http::routes::audit::Audit;
 use lyncpin_http::routes::openapi::Failed;
 use lyncpin_http::routes::state::{AdminState, Shared};
 use lyncpin_http::routes::table::RouteTable;
+use lyncpin_node::runtime::run_blocking;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::routes;
 
 use crate::files::{Appearance, complete_line, faults_of, is_generated, visible};
 use crate::identity::Description;
+use crate::user_list::ListedEntry;
 use crate::user_list::feature::Users;
+use crate::user_list::source_rows::{self, SourceRow};
 use crate::user_list::view::{
     EnteredUser, FieldProblemView, ListedUserView, UserColumn, UserSourceView, entry_of, users_csv,
 };
@@ -145,7 +148,7 @@ async fn once_in_use<T>(state: &AdminState, entries: T) -> T {
     entries
 }
 
-/// Reads every record, so call it as a scan. Empty at a witness, and at a node that is starting.
+/// Call it as a scan. Empty at a witness, and at a node that is starting.
 fn all_like(backend: &dyn Backend, like: &str, source: Option<Source>) -> Vec<ListedUserView> {
     backend.feature::<Users>().map(|users| users.listed_users(like, source, None, USERS_MAX).0).unwrap_or_default()
 }
@@ -251,7 +254,7 @@ async fn save(state: &AdminState, sender: &Identity, mut id: String, expected: u
         Ok(done) => {
             if id.is_empty() {
                 // It stays empty if an administrator has removed the user meanwhile.
-                id = manual_user(state, appearance).await.map(|user| user.id).unwrap_or_default();
+                id = manual_user(state, appearance).await.map(|entry| entry.user.id).unwrap_or_default();
             } else if current(state, id.clone()).await.is_none() {
                 id = successor(state, appearance.device, person).await.unwrap_or_default();
             }
@@ -310,12 +313,12 @@ async fn refusal_response(state: &AdminState, id: String, reason: ApiError) -> R
     }
 }
 
-pub async fn manual_user(state: &AdminState, appearance: Appearance) -> Option<ListedUserView> {
-    let find = move |backend: &dyn Backend| {
-        let found = all_like(backend, &appearance.sip, Some(Source::Manual));
-        found.into_iter().find(|user| entry_of(user.clone()).appearance == appearance)
-    };
-    state.scans.run(state.backend(), find).await.ok().flatten()
+pub async fn manual_user(state: &AdminState, appearance: Appearance) -> Option<ListedEntry> {
+    let list = state.backend().feature::<Users>().ok()?.list.clone();
+    let address = appearance.sip.clone();
+    let is_meant = move |row: &SourceRow| row.source == Source::Manual && row.user.appearance == appearance;
+    run_blocking(move || source_rows::masked_at(&list, &address).into_iter().find(is_meant).map(ListedEntry::from))
+        .await
 }
 
 /// The id of the entry that has replaced an edited one. It may have another generated address than the request.
