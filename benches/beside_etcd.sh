@@ -6,7 +6,7 @@
 #   ROUNDS=1 WRITERS="1 64 256 1024" SECONDS_EACH=3 benches/beside_etcd.sh
 #
 # The median of the rounds counts. The etcd client's own share of a processor stands in the last column: what the two
-# processors have left is etcd's.
+# processors have left is etcd's. The last line has the disk's limit for one writer.
 set -eu
 cd "$(dirname "$0")/.."
 ROUNDS=${ROUNDS:-3}
@@ -95,3 +95,11 @@ done | sort -k1,1 -k2,2n -k3,3r -k4,4n | awk '
                 rate[o], low[o], high[o], p50[o] / times[o], p99[o] / times[o], rate[o] / rate[e]
         }
     }'
+
+# Each of three members must sync each commit of a single writer. The files are written first, so no sync changes their size.
+syncs=2000
+for member in 1 2 3; do dd if=/dev/zero of="$folder/sync$member" bs=512 count=$syncs conv=fsync status=none; done
+began=$(date +%s%N)
+for member in 1 2 3; do dd if=/dev/zero of="$folder/sync$member" bs=512 count=$syncs conv=notrunc oflag=dsync status=none & done
+wait
+echo "three processes that only sync: $((syncs * 1000000000 / ($(date +%s%N) - began))) a second each"

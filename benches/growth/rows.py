@@ -275,7 +275,9 @@ def miss_call(site: Company) -> Work:
 
 def call_back(site: Company) -> dict[str, object]:
     caller = site.miss_call(BEN)
-    site.until_page(BEN, lambda view: caller in str(view["missed"]))
+    # The front desk lists it when its record is stored, which waits until the call is certainly lost.
+    for phone in (BEN, DESK):
+        site.until_page(phone, lambda view: caller in str(view["missed"]))
     return {"number": f"tel:{caller}", "at_ms": int(time.time() * 1000)}
 
 

@@ -18,14 +18,14 @@ const MB: u64 = 1024 * 1024;
 /// A voter without users.
 const BASE_BYTES: u64 = 50 * MB;
 /// An entered user at a single node. A pair adds [`REPLICATED`].
-const MANUAL: Cost = Cost { person: 2_000, text_byte: 3 };
+const MANUAL: Cost = Cost { person: 2_300, text_byte: 4 };
 const REPLICATED: Cost = Cost { person: 400, text_byte: 0 };
 /// An entered user at a witness, which has only the record.
 const WITNESSED: Cost = Cost { person: 1_000, text_byte: 2 };
 /// Further memory for an entered user whose record is replaced.
 const CHANGED_BYTES: u64 = 1_500;
 /// A person of a file, while the next version of the file replaces it. A pair adds [`FILE_REPLICATED`].
-pub const FILE_USER: Cost = Cost { person: 900, text_byte: 9 };
+pub const FILE_USER: Cost = Cost { person: 1_100, text_byte: 10 };
 pub const FILE_CONTACT: Cost = Cost { person: 1_900, text_byte: 9 };
 const FILE_REPLICATED: Cost = Cost { person: 700, text_byte: 7 };
 /// Memory for a row while its file is read, without its texts.

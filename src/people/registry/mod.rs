@@ -45,6 +45,7 @@ use std::time::{Duration, Instant};
 use futures_util::TryFutureExt;
 use lyncpin_cluster::runtime::polls;
 use lyncpin_core::alert::Alert;
+use lyncpin_core::people::person_id::Address;
 use lyncpin_core::people::user_index::UserIndex;
 use lyncpin_http::feature::{Context, Feature};
 use lyncpin_http::{ApiError, Refusal};
@@ -201,6 +202,13 @@ impl People {
     /// Requests a review of the addresses that are due, because another person may now have something to lose.
     pub fn note_change(&self) {
         self.notices.fetch_add(1, Ordering::Relaxed);
+    }
+
+    /// Requests a review, unless the last one has found that this user has access.
+    pub fn note_sign_in(&self, user: &str) {
+        if !self.last_review.lock().page_users.0.contains(&Address::of(user)) {
+            self.note_change();
+        }
     }
 
     /// Carries out a change of the user list. When it returns, the people whom it has removed have lost their access.

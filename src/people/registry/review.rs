@@ -421,7 +421,9 @@ impl People {
         let page_users = survey.page_users.clone();
         // New rows are masked before the registry changes, and released only afterwards.
         held_back::add_conflicts(&self.list, &stored_conflicts, &conflicts).await.map_err(api_error)?;
-        let Some(stored) = self.store_draft(&scope, survey, draft, leavers).await? else { return Ok(false) };
+        if !self.store_draft(&scope, survey, draft, leavers).await? {
+            return Ok(false);
+        }
         decisions.clear();
         held_back::remove_conflicts(&self.list, &stored_conflicts, &conflicts).await.map_err(api_error)?;
         if has_questions {
@@ -442,20 +444,19 @@ impl People {
             };
         }
         let tracker = self.tracker.clone();
-        run_blocking(move || tracker.finish(round, &stored)).await;
+        run_blocking(move || tracker.finish(round)).await;
         self.forget_old_answers().await?;
         Ok(true)
     }
 
-    /// Stores the changed records, updates the data that names their people, and returns those records. `None`: the other
-    /// node was faster.
+    /// Stores the changed records, and updates the data that names their people. False: the other node was faster.
     async fn store_draft(
         &self,
         scope: &Arc<Scope>,
         mut survey: Survey,
         draft: Draft,
         leavers: Vec<Address>,
-    ) -> Result<Option<AddressRecords>, ApiError> {
+    ) -> Result<bool, ApiError> {
         let Draft { records: mut next, linked, .. } = draft;
         let (registration, registry) = (self.registration.clone(), self.registry.clone());
         let (survey, next) = run_blocking(move || {
@@ -491,7 +492,7 @@ impl People {
                     // The scope may have lacked one of them.
                     let tracker = self.tracker.clone();
                     run_blocking(move || tracker.add_due(by_key.into_values())).await;
-                    return Ok(None);
+                    return Ok(false);
                 }
                 Err(error) => return Err(ApiError::failed(error)),
             }
@@ -499,6 +500,6 @@ impl People {
 
         self.move_accounts(scope).await?;
         self.move_records(scope).await?;
-        Ok(Some(next))
+        Ok(true)
     }
 }

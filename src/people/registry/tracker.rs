@@ -14,7 +14,6 @@ use parking_lot::Mutex;
 
 use super::machine::AddressRecord;
 use super::records::PREFIX;
-use super::review::AddressRecords;
 use crate::accounts::account_book::AccountBook;
 use crate::user_list::UserList;
 
@@ -83,14 +82,12 @@ pub(super) struct Round {
 }
 
 impl State {
-    /// A change to one of the `own` records needs no review, because a review has made it.
-    fn read_registry(&mut self, records: &Records, own: &AddressRecords) {
+    /// A record that a review has changed is due too, because a further row may fit its new description.
+    fn read_registry(&mut self, records: &Records) {
         let due = &mut self.due;
         let read = |stored: &Record| {
             let record = part_of::<AddressRecord, AddressRecord>(stored).ok();
-            if record.as_ref().is_none_or(|record| own.get(&record.address) != Some(record)) {
-                due.add(record.as_ref().map(|record| [record.address.clone()]));
-            }
+            due.add(record.as_ref().map(|record| [record.address.clone()]));
             Some(record.map(|record| RecordOutline {
                 was_left: !record.is_first() || !record.moved.is_empty(),
                 has_names: !record.person.names_in_settings.is_empty() || !record.ended_names.is_empty(),
@@ -142,7 +139,7 @@ impl Tracker {
     /// Returns whether many addresses are due.
     pub(super) fn follow(&self) -> bool {
         let mut state = self.state.lock();
-        state.read_registry(&self.records, &AddressRecords::new());
+        state.read_registry(&self.records);
         state.read_profiles(&self.records);
         state.due.all.is_some() || state.due.addresses.len() > WAITING_MAX
     }
@@ -166,12 +163,11 @@ impl Tracker {
         Round { number: state.due.round - 1, due, rows: state.rows }
     }
 
-    /// The review of this round is complete, and has stored these records.
-    pub(super) fn finish(&self, round: u64, stored: &AddressRecords) {
+    /// The review of this round is complete.
+    pub(super) fn finish(&self, round: u64) {
         let mut state = self.state.lock();
         state.due.addresses.retain(|_, marked| *marked > round);
         state.due.all = state.due.all.filter(|marked| *marked > round);
-        state.read_registry(&self.records, stored);
     }
 
     #[cfg(test)]
@@ -203,7 +199,7 @@ impl Tracker {
 
     fn find<T: Ord>(&self, found: impl Fn(&Arc<str>, Option<&RecordOutline>) -> Option<T>) -> BTreeSet<T> {
         let mut state = self.state.lock();
-        state.read_registry(&self.records, &AddressRecords::new());
+        state.read_registry(&self.records);
         state.registry.iter().filter_map(|(key, outline)| found(key, outline.as_ref())).collect()
     }
 }

@@ -230,7 +230,7 @@ impl PhoneState {
         if !is_local {
             end_local_passwords(&page.people, &user).await;
         }
-        page.people.note_change();
+        page.people.note_sign_in(&user);
         page.note_sign_in(&user);
         Ok(Ok(PhoneSignedInView { token, user }))
     }

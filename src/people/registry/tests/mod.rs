@@ -14,7 +14,6 @@ mod unreadable;
 
 use lyncpin_config::Config;
 use lyncpin_core::call_records::call_journal::PhoneCall;
-use lyncpin_core::people::person_id::Address;
 use lyncpin_core::people::user_list::{ListedUser, Source};
 use lyncpin_http::Role;
 use lyncpin_node::store::{FencedStore, MemoryStore, Records};

@@ -91,7 +91,7 @@ proptest! {
     fn single_changes_have_the_results_of_whole_reviews(
         steps in prop::collection::vec((0..8_u8, 0..4_usize, 0..ADDRESSES, 0..NAMES.len(), 0..ADDRESSES), 10..30),
     ) {
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build().unwrap();
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build().unwrap();
         let (narrow, whole) = runtime.block_on(async { (People::in_memory().await, People::in_memory().await) });
         whole.tracker.keep_all_due();
         for step in steps {
