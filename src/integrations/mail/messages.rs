@@ -16,6 +16,8 @@ use lyncpin_node::store::changes::{Changed, Changes};
 use lyncpin_node::store::job::Roster;
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_node::store::site::Edit;
+use lyncpin_node::store::{Parts, part_of};
+use parking_lot::Mutex;
 use tokio::time::sleep;
 use tracing::{info, warn};
 
@@ -54,7 +56,7 @@ impl Mail {
 
     async fn send_as_they_come(&self) {
         let _until_another_node_sends = DropGuard::new(&self.refusals, |refusals| refusals.lock().clear());
-        let mut outbox = Outbox::new(self.mailer.clone());
+        let (mut outbox, unsent) = (Outbox::new(self.mailer.clone()), Arc::default());
         loop {
             let changes = self.node.records.follow(CALL_BACKS);
             // Without a quorum, the other node may send them.
@@ -63,7 +65,7 @@ impl Mail {
                 sleep(RETRY.delay(1)).await;
                 continue;
             }
-            let waiting = self.waiting_messages().await;
+            let waiting = self.waiting_messages(Arc::clone(&unsent)).await;
             let (mails, call_backs): (Vec<MailKey>, Vec<&CallBack>) = waiting.iter().flat_map(mails_of).unzip();
             self.update_refusals(&mails, &call_backs).await;
             if let Some(at) = outbox.due(&mails) {
@@ -142,11 +144,15 @@ impl Mail {
         }
     }
 
-    async fn waiting_messages(&self) -> Vec<CallBack> {
+    /// `unsent`: the call-backs whose mails were waiting at the last call.
+    async fn waiting_messages(&self, unsent: Arc<Mutex<Parts<Box<CallBack>>>>) -> Vec<CallBack> {
         let (records, feed) = (self.node.records.clone(), self.node.call_feed.clone());
         run_blocking(move || {
-            let all = records.load_partial::<CallBack, CallBack>(CALL_BACKS).flatten().map(|stored| stored.value);
-            let mut waiting: Vec<CallBack> = all.filter(|one| !one.unsent_to().is_empty()).collect();
+            let mut unsent = unsent.lock();
+            unsent.refresh(&records, CALL_BACKS, |record| {
+                part_of::<CallBack, Box<CallBack>>(record).ok().filter(|one| !one.unsent_to().is_empty())
+            });
+            let mut waiting = Vec::from_iter(unsent.iter().map(|(_, one)| CallBack::clone(one)));
             waiting.retain_mut(|one| keep_call_back(&feed, one));
             waiting.sort_by_key(|one| one.call.started_ms);
             waiting
