@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use lyncpin_core::people::user_index::{UserIndex, address_of_record};
+use lyncpin_core::people::user_index::{UserIndex, address_of_record, user_hash};
 use lyncpin_http::{ApiError, Backend, Refusal};
 use lyncpin_node::actor::record;
 use lyncpin_node::trace::{Filter, LineKind, Tracing};
@@ -22,9 +22,11 @@ pub(crate) fn follow(backend: &dyn Backend, mut request: TraceRequest) -> Result
     let who = request.who.trim();
     let whom = found(&node.session_config.load().user_index, who)
         .ok_or_else(|| Refusal::UnknownUser { who: who.to_owned() })?;
+    let users = Vec::from_iter(whom.users.iter().map(|user| user_hash(user)));
     let mut served_by = Vec::new();
     for (key, session) in features.users.states.sessions(&node.records).iter() {
-        if whom.has(&session.sip, &session.device) {
+        let has_device = whom.devices.iter().any(|device| device.eq_ignore_ascii_case(&session.device));
+        if users.contains(&Some(session.user)) || has_device {
             let owner = node.records.owner_of(key).and_then(|owner| node.records.node_of(owner));
             served_by.push(owner.map_or_else(|| "nobody".to_owned(), |node| node.to_string()));
             whom.meet(SessionId::new(key.trim_start_matches(record::PREFIX)));
