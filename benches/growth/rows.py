@@ -1,5 +1,6 @@
 """What the benchmark times. A row prepares its data, and returns the work. Its name begins with its route, if it has one."""
 
+import re
 import time
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -23,6 +24,11 @@ class Row:
     prepare: Prepare
     # The job itself grows with the site, as an export does.
     is_bulk: bool
+
+    @property
+    def is_search(self) -> bool:
+        """It searches, sorts or counts a whole list, so its job grows too. It must still answer at once."""
+        return bool(re.search(r"[?&](like|search|sort|span)=|^ctl (history|sessions) ", self.name))
 
 
 ROWS: list[Row] = []

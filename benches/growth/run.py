@@ -56,9 +56,8 @@ def measure(people: int, only: str, rounds: int, seed: int) -> dict[str, Cost]:
 def excess(row: Row, small: Cost, large: Cost, growth: float) -> float:
     """Above 1, the row misses a goal."""
     ratio = large.processor_s / max(small.processor_s, RESOLUTION_S)
-    if row.is_bulk:
-        return ratio / (SHARE_OF_GROWTH_MAX * growth)
-    return max(ratio / SAME_JOB_MAX, large.wait_s / WAIT_MAX_S)
+    ratio_max = SHARE_OF_GROWTH_MAX * growth if row.is_bulk or row.is_search else SAME_JOB_MAX
+    return max(ratio / ratio_max, 0 if row.is_bulk else large.wait_s / WAIT_MAX_S)
 
 
 def main() -> None:
