@@ -140,7 +140,7 @@ impl Customers {
             }
         }
 
-        let mut groups: BTreeMap<&str, (GroupFigures, Vec<u64>)> = BTreeMap::new();
+        let mut groups: HashMap<&str, (GroupFigures, Vec<u64>)> = HashMap::new();
         // A node that has lagged may have another row for the same call.
         for of_call in hours.flat_map(|rows| rows.chunk_by(|one, other| (one.0, one.1) == (other.0, other.1))) {
             let Row(began_ms, call, fact, group) = &of_call[0];
@@ -164,7 +164,7 @@ impl Customers {
             let median_wait_s = middle.map(|middle| *waits.select_nth_unstable(middle).1);
             GroupFigures { group: group.to_owned(), median_wait_s, ..figures }
         };
-        groups.into_iter().map(complete).collect()
+        BTreeMap::from_iter(groups).into_iter().map(complete).collect()
     }
 }
 
