@@ -78,6 +78,8 @@ enum Scope {
     All,
     /// The one with this id.
     One(String),
+    /// The one with this id, and those that this new form of it could repeat.
+    Edited(String, Contact),
     /// Those that this new one could repeat.
     New(Contact),
 }
@@ -89,6 +91,9 @@ impl Scope {
             Self::One(id) => {
                 let record = list.records().store().read(&bucket_of(MANUAL_CONTACTS, id));
                 record.as_ref().map(contacts_in).unwrap_or_default()
+            }
+            Self::Edited(id, contact) => {
+                [Self::One(id.clone()).read(list), list.entered_contacts().named(&contact.person.name)].concat()
             }
             Self::New(contact)
                 if let index = list.entered_contacts()
@@ -292,7 +297,7 @@ impl ContactChanges {
         version: Option<String>,
         next: Option<Contact>,
     ) -> Result<(), ContactRefused> {
-        let stored = self.stored.get(&id).ok_or(ContactRefused::Unknown)?;
+        let stored = self.stored.get(&id).cloned().ok_or(ContactRefused::Unknown)?;
         // A repeated request finds its own result, which is no conflict.
         if next.as_ref() == Some(&stored.contact) {
             return Ok(());
@@ -303,7 +308,13 @@ impl ContactChanges {
             }
             self.shown = Some(stored.clone());
         }
-        let next = next.map(|contact| ListedContact { contact, ..stored.clone() });
+        // Two contacts that were one before the change can still be edited.
+        if let Some(other) = next.as_ref().and_then(|next| self.find(next)).filter(|other| *other != id)
+            && self.find(&stored.contact) != Some(other)
+        {
+            return Err(ContactRefused::Exists);
+        }
+        let next = next.map(|contact| ListedContact { contact, ..stored });
         self.changed.insert(id, next);
         Ok(())
     }

@@ -161,8 +161,9 @@ async fn edit(
     Query(Shown { version }): Query<Shown>,
     JsonBody(fields): JsonBody<ContactFields>,
 ) -> Result<Done, ApiError> {
-    let scope = Scope::One(id.clone());
-    change(&state, scope, |contacts| contacts.replace(id, version, Some(fields.checked(&contacts.plan)?))).await?;
+    let contact = fields.checked(&state.backend().feature::<Users>()?.dial_plan()).map_err(ApiError::refused)?;
+    let scope = Scope::Edited(id.clone(), contact.clone());
+    change(&state, scope, |contacts| contacts.replace(id, version, Some(contact))).await?;
     Ok(Done::new("the contact was changed"))
 }
 

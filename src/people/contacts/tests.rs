@@ -142,3 +142,18 @@ fn names_survive_an_export_that_is_saved_without_quotes() {
     assert!(table.contains("'007,"), "{table}");
     assert_eq!(site.import_with(&table, json!({"replace": true})).unchanged, 3);
 }
+
+#[test]
+fn an_edit_cannot_repeat_another_contact() {
+    let mut site = Site::in_frankfurt();
+    site.import("name,phone\nUte,069 5551\nUdo,069 5552\n");
+    let [one, other] = &site.stored[..] else { panic!("{:?}", site.listed()) };
+    let edit = |next: Contact| {
+        ContactChanges::new(site.stored.iter().cloned(), site.plan.clone()).replace(one.id.clone(), None, Some(next))
+    };
+    assert!(matches!(edit(other.contact.clone()), Err(ContactRefused::Exists)));
+    assert!(
+        edit(Contact { numbers: other.contact.numbers.clone(), ..one.contact.clone() }).is_ok(),
+        "they may share it"
+    );
+}
