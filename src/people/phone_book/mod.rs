@@ -8,7 +8,7 @@ pub mod view;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::Duration;
 
 use arc_swap::ArcSwap;
 use lyncpin_core::numbers::dial_plan::DialPlan;
@@ -23,6 +23,7 @@ use lyncpin_node::store::{Record, RecordBody, part_of};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tokio::sync::Notify;
+use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use self::former_names::FormerNames;
 use crate::contacts::translated;
@@ -31,8 +32,13 @@ use crate::user_list::index::user_in;
 use crate::user_list::records::{CONTACTS, CONTACTS_FILE, bucket_of};
 use crate::user_list::{InUse, UserList, UserRefused};
 
-/// After it was made, the pause before the next time is this many times as long.
+/// On average, the pause after it was made or patched is this many times as long as that.
 const DELAY_FACTOR: u32 = 10;
+/// After a quiet time, this much of those pauses is left out.
+const CREDIT_MAX: Duration = Duration::from_secs(60);
+/// An import changes many records. The book is made when none has changed for this long, or after [`SETTLING_MAX`].
+const SETTLED_AFTER: Duration = Duration::from_millis(300);
+const SETTLING_MAX: Duration = Duration::from_secs(10);
 /// A phone book with more people takes seconds to make. Only the first request waits for that.
 const LARGE: usize = 20_000;
 /// If more records of entered contacts have changed, the book is made again.
@@ -105,11 +111,11 @@ impl UserList {
     /// thread that serves no session.
     pub fn phone_book(&self) -> Arc<PhoneBook> {
         let book = self.phone_book_at_hand();
-        if book.len() > LARGE { book } else { self.make_phone_book() }
+        if book.len() > LARGE { book } else { self.make_phone_book(true).unwrap_or(book) }
     }
 
-    /// Reads every record, unless only a few users or entered contacts have changed.
-    fn make_phone_book(&self) -> Arc<PhoneBook> {
+    /// Patches the book if only a few users or entered contacts have changed. `None`: it must read every record, and may not.
+    fn make_phone_book(&self, may_read_all: bool) -> Option<Arc<PhoneBook>> {
         let _one = self.book.making.lock();
         let (in_use, store) = (self.in_use(), self.records().store());
         let from_sources = Contents::of(&[store.scan(CONTACTS), store.scan(CONTACTS_FILE)].concat());
@@ -120,6 +126,7 @@ impl UserList {
         let patched = if made.others == others { self.patched_book(&made, &in_use, &entered, &plan) } else { None };
         let (book, former_names, is_exact) = match patched {
             Some((book, former_names)) => (book, former_names, made.user_index.is_some()),
+            None if !may_read_all => return None,
             None => {
                 let book = Arc::new(self.new_book(&in_use, &entered, &plan));
                 let users =
@@ -130,7 +137,7 @@ impl UserList {
         };
         let (users, user_index) = (in_use.basis.clone(), is_exact.then(|| in_use.user_index.clone()));
         self.book.made.store(Arc::new(Made { users, user_index, others, entered, book: book.clone(), former_names }));
-        book
+        Some(book)
     }
 
     fn new_book(&self, in_use: &InUse, entered: &[Record], plan: &DialPlan) -> PhoneBook {
@@ -185,23 +192,49 @@ impl UserList {
         Some([before?, now?])
     }
 
-    /// Makes it after each change, so that callers have names. It also prepares the searches among users and contacts. All
-    /// that takes a tenth of the time at most.
+    /// Keeps it current, so that callers have names. That takes a tenth of the time at most. A patch does not wait for the
+    /// pause after a whole book.
     pub(crate) async fn keep_phone_book(self: &Arc<Self>) {
+        let mut pause = Duration::ZERO;
         loop {
-            let list = self.clone();
             let started_at = Instant::now();
-            let making = spawn_blocking(move || {
-                list.make_phone_book();
-                list.index().catalogue();
-                drop(list.entered_contacts());
-            });
-            if let Err(error) = making.await {
-                tracing::error!(reason = %error, "the phone book stays as it was: making it failed");
-            }
-            tokio::time::sleep(DELAY_FACTOR * started_at.elapsed()).await;
-            self.book.changed.notified().await;
+            self.update_phone_book(true).await;
+            let made_at = Instant::now();
+            pause += DELAY_FACTOR * (made_at - started_at);
+            self.patch_phone_book().await;
+
+            let settling = async { while timeout(SETTLED_AFTER, self.book.changed.notified()).await.is_ok() {} };
+            // Err: the changes go on.
+            let _ = timeout(SETTLING_MAX, settling).await;
+            sleep_until(made_at + pause.saturating_sub(CREDIT_MAX)).await;
+            pause = pause.saturating_sub(made_at.elapsed());
         }
+    }
+
+    /// Returns when a change needs a whole book.
+    async fn patch_phone_book(self: &Arc<Self>) {
+        loop {
+            self.book.changed.notified().await;
+            let started_at = Instant::now();
+            if !self.update_phone_book(false).await {
+                return;
+            }
+            sleep((DELAY_FACTOR * started_at.elapsed()).min(SETTLED_AFTER)).await;
+        }
+    }
+
+    /// Also prepares the searches among users and contacts. Returns whether the book is current.
+    async fn update_phone_book(self: &Arc<Self>, may_read_all: bool) -> bool {
+        let list = self.clone();
+        let making = spawn_blocking(move || {
+            list.make_phone_book(may_read_all)?;
+            list.index().catalogue();
+            drop(list.entered_contacts());
+            Some(())
+        });
+        let made = making.await;
+        made.inspect_err(|error| tracing::error!(reason = %error, "the phone book stays as it was: making it failed"))
+            .is_ok_and(|made| made.is_some())
     }
 
     /// The list or the contacts may have changed.
