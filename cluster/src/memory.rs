@@ -3,9 +3,10 @@
 use std::sync::Arc;
 
 use crate::machine::{Command, Machine, Reply, Snapshot};
+use crate::notices::Watch;
 use crate::record::{Limit, Record, Refusal};
 use crate::records::Records;
-use crate::store::{FencedStore, Member, Pending, Watch};
+use crate::store::{FencedStore, Member, Pending};
 
 /// A one-node cluster without a log. Clones share the records. After a restart it is empty, unless it is restored.
 #[derive(Clone, Debug)]

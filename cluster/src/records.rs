@@ -6,17 +6,18 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::{RwLock, RwLockReadGuard};
-use tokio::sync::{Notify, broadcast};
+use tokio::sync::Notify;
 
 use crate::machine::{Command, Machine, Reply, Snapshot};
+use crate::notices::{Notice, Subscribers, Watch};
 use crate::record::{Change, Record};
-use crate::store::{Member, Notice, Watch};
+use crate::store::Member;
 
 #[derive(Debug)]
 pub struct Records {
     machine: RwLock<Machine>,
     removed: RwLock<Removed>,
-    notices: broadcast::Sender<Notice>,
+    subscribers: Subscribers,
     /// Index of the last applied entry.
     applied: AtomicU64,
     /// Wakes the tasks that wait for an entry, in the order in which they came.
@@ -25,9 +26,8 @@ pub struct Records {
 
 impl Records {
     pub fn new(machine: Machine) -> Self {
-        let (notices, _) = broadcast::channel(Watch::NOTICES_MAX);
         let (removed, applied, advanced) = (RwLock::default(), AtomicU64::new(0), Notify::new());
-        Self { machine: RwLock::new(machine), removed, notices, applied, advanced }
+        Self { machine: RwLock::new(machine), removed, subscribers: Subscribers::default(), applied, advanced }
     }
 
     pub(crate) fn apply(&self, command: Command) -> Reply {
@@ -48,14 +48,11 @@ impl Records {
     }
 
     fn apply_to(&self, machine: &mut Machine, command: Command) -> Reply {
-        if self.notices.receiver_count() == 0 {
+        if self.subscribers.is_empty() {
             return machine.apply(command);
         }
         let reply = machine.apply(command.clone());
-        for notice in notices(command, &reply) {
-            // Err: the last subscriber has just gone.
-            let _ = self.notices.send(notice);
-        }
+        self.subscribers.send(&notices(command, &reply));
         reply
     }
 
@@ -65,7 +62,7 @@ impl Records {
         let mut other = Machine::restore(snapshot);
         let mut machine = self.machine.write();
         std::mem::swap(&mut *machine, &mut other);
-        let _ = self.notices.send(Notice::Replaced);
+        self.subscribers.send(&[Notice::Replaced]);
     }
 
     /// Everything up to this entry can now be read.
@@ -132,7 +129,7 @@ impl Records {
     pub(crate) fn watch(&self) -> Watch {
         // Under the lock: a subscription starts between two commands.
         let _machine = self.machine();
-        Watch::new(self.notices.subscribe())
+        self.subscribers.subscribe()
     }
 }
 
@@ -205,8 +202,8 @@ impl Removed {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::notices::Watched;
     use crate::record::{Claims, Incarnation, Refusal};
-    use crate::store::Watched;
 
     #[tokio::test]
     async fn a_batch_that_is_refused_leaves_the_others_of_its_group_alone() {

@@ -9,10 +9,10 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 
 use serde::{Deserialize, Serialize};
-use tokio::sync::broadcast;
 
 use crate::machine::{Command, Reply};
 use crate::mutant::{Mutant, mutant};
+use crate::notices::Watch;
 use crate::record::{Incarnation, Record};
 
 /// The store as one node sees it. Object-safe, so the gateway's types do not depend on the implementation.
@@ -129,113 +129,5 @@ impl<T: Unpin> Future for Pending<T> {
             State::Ready(result) => Poll::Ready(result.take().expect("a future is not polled after it is ready")),
             State::Waiting(future) => future.as_mut().poll(cx),
         }
-    }
-}
-
-/// A change that this node has applied.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Notice {
-    Joined {
-        node: Arc<str>,
-        incarnation: Incarnation,
-        inherited: u64,
-    },
-    /// A snapshot from another node has replaced all records: the subscriber scans.
-    Replaced,
-    /// A new feature level.
-    Raised {
-        level: u32,
-    },
-    /// One notice for all moved records: the successor scans for them.
-    Fenced {
-        incarnation: Incarnation,
-        successor: Incarnation,
-        moved: u64,
-    },
-    Put {
-        key: Arc<str>,
-        owner: Incarnation,
-        version: u64,
-    },
-    Deleted {
-        key: Arc<str>,
-        version: u64,
-    },
-    Taken {
-        key: Arc<str>,
-        owner: Incarnation,
-        version: u64,
-    },
-}
-
-impl Notice {
-    /// Whether this ends the incarnation `local` of the node `name`: it was fenced, or the node has joined again. The
-    /// second may be an earlier `Join` of this node that was applied late.
-    pub fn ends(&self, local: Incarnation, name: &str) -> bool {
-        let is_later = |other: Incarnation| other > local || (mutant(Mutant::OwnJoinEndsLife) && other == local);
-        match self {
-            _ if mutant(Mutant::FencedLivesOn) => false,
-            Self::Fenced { incarnation, .. } => *incarnation == local,
-            Self::Joined { node, incarnation, .. } => **node == *name && is_later(*incarnation),
-            _ => false,
-        }
-    }
-}
-
-/// An item of a subscription.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Watched {
-    Notice(Notice),
-    /// The subscriber was slow and missed this many notices: it scans, then continues.
-    Missed(u64),
-}
-
-/// A bounded subscription in log order.
-#[derive(Debug)]
-pub struct Watch(broadcast::Receiver<Notice>);
-
-impl Watch {
-    /// Notices kept for the slowest subscriber.
-    pub const NOTICES_MAX: usize = 4096;
-
-    pub(crate) fn new(receiver: broadcast::Receiver<Notice>) -> Self {
-        Self(receiver)
-    }
-
-    /// The next notice; `None` when the store is closed. Cancel-safe.
-    pub async fn next(&mut self) -> Option<Watched> {
-        match self.0.recv().await {
-            Ok(notice) => Some(Watched::Notice(notice)),
-            Err(broadcast::error::RecvError::Lagged(missed)) => Some(Watched::Missed(missed)),
-            Err(broadcast::error::RecvError::Closed) => None,
-        }
-    }
-
-    /// The next notice, if one is waiting.
-    pub fn try_next(&mut self) -> Option<Watched> {
-        match self.0.try_recv() {
-            Ok(notice) => Some(Watched::Notice(notice)),
-            Err(broadcast::error::TryRecvError::Lagged(missed)) => Some(Watched::Missed(missed)),
-            Err(broadcast::error::TryRecvError::Empty | broadcast::error::TryRecvError::Closed) => None,
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    /// If the reply to a node's `Join` is lost, the node joins again, and the first `Join` may be applied
-    /// last. Then that incarnation is the active one, and the node must notice that its own has ended. Found
-    /// by `chaos sim`, seed 3.
-    #[test]
-    fn an_incarnation_ends_when_it_is_fenced_or_its_node_joins_again() {
-        let joined =
-            |node: &str, other| Notice::Joined { node: node.into(), incarnation: Incarnation(other), inherited: 0 };
-        let fenced = |other| Notice::Fenced { incarnation: Incarnation(other), successor: Incarnation(9), moved: 0 };
-        let local = Incarnation(3);
-        assert!(joined("node-1", 4).ends(local, "node-1") && fenced(3).ends(local, "node-1"));
-        assert!(!joined("node-1", 3).ends(local, "node-1"), "its own beginning");
-        assert!(!joined("node-2", 4).ends(local, "node-1") && !fenced(2).ends(local, "node-1"));
     }
 }

@@ -13,7 +13,7 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Resolves when this node is chosen. `may_work`: whether it wants to be.
 pub async fn until_chosen(records: &Records, may_work: impl Fn() -> bool) {
-    let mut notices = records.store().watch();
+    let mut notices = records.store().watch().only(|notice| notice.concerns(ROSTER.prefix));
     loop {
         if may_work() {
             if ROSTER.worker(records).is_none()

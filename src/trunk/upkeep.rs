@@ -31,7 +31,7 @@ const REMOTE_IDLE_MAX: Duration = Duration::from_secs(60);
 impl Trunk {
     /// Runs as long as the node does. Can be restarted at any time.
     pub async fn keep_up(self: Arc<Self>) -> ! {
-        let mut notices = self.node.records.store().watch();
+        let mut notices = self.node.records.store().watch().only(|notice| notice.key().is_none());
         if let Some(peers) = &self.node.peers {
             tasks::spawn("trunk entered", serving_nodes::enter(self.node.records.clone(), peers.own_name()));
         }

@@ -31,13 +31,14 @@ use crate::lineage::Lineage;
 use crate::log::{Log, LogProgress};
 use crate::machine::{Command, Reply};
 use crate::mutant::{Mutant, mutant};
+use crate::notices::Watch;
 use crate::raft::{self, Role, Timers, Types};
 use crate::record::{Limit, Record, Refusal};
 use crate::records::Records;
 use crate::replication::Replication;
 use crate::runtime;
 use crate::snapshot::{SnapshotStore, SnapshotTransfer};
-use crate::store::{CommitError, FencedStore, Member, Pending, Watch};
+use crate::store::{CommitError, FencedStore, Member, Pending};
 use crate::voter_states::{VoterState, VoterStates};
 
 /// Commands of this node in progress at once; beyond that the caller gets `Full`.

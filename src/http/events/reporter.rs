@@ -105,7 +105,7 @@ impl Changed {
 
 /// Changes applied to the records from now on. `None`: this machine shows no sessions.
 fn watch_records(backend: &dyn Backend) -> Option<Watch> {
-    Some(backend.feature::<Records>().ok()?.store().watch())
+    Some(backend.feature::<Records>().ok()?.store().watch().only(|notice| notice.concerns(SESSIONS)))
 }
 
 async fn next(watch: &mut Option<Watch>) -> Watched {

@@ -6,8 +6,9 @@ use lyncpin_core::people::user_profile::{Choice, UserProfile, own_phones};
 use tracing::warn;
 
 use crate::actor::node::Node;
+use crate::store::changes::Changed;
 use crate::store::kinds::RecordType;
-use crate::store::{Notice, RecordBody, Records, Watched};
+use crate::store::{RecordBody, Records};
 
 /// Users of a shared phone to whom its calls are credited.
 const SHARERS_MAX: usize = 16;
@@ -92,21 +93,14 @@ pub fn choices(records: &Records) -> impl Iterator<Item = (String, Choice)> {
 /// Moves the sessions of this node to the phones that their users choose, at whichever node. Ends with the store.
 /// `on_change` is called with the key of each changed record; `None`: any of them.
 pub async fn follow_choices(node: &Node, on_change: impl Fn(Option<&str>)) {
-    let mut watch = node.records.store().watch();
-    while let Some(watched) = watch.next().await {
-        match watched {
-            Watched::Notice(Notice::Put { key, .. } | Notice::Deleted { key, .. }) => {
-                if key.starts_with(PREFIX) {
-                    node.routes.phone_chosen(Some(&key));
-                    on_change(Some(&key));
-                }
-            }
-            Watched::Notice(Notice::Replaced) | Watched::Missed(_) => {
-                node.routes.phone_chosen(None);
-                on_change(None);
-            }
-            Watched::Notice(_) => {}
-        }
+    let mut changes = node.records.follow(PREFIX);
+    while let Some(changed) = changes.next().await {
+        let key = match &changed {
+            Changed::Put(key) | Changed::Deleted(key) => Some(&**key),
+            Changed::All => None,
+        };
+        node.routes.phone_chosen(key);
+        on_change(key);
     }
 }
 

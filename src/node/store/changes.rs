@@ -13,46 +13,40 @@ pub enum Changed {
     All,
 }
 
-pub struct Changes {
-    notices: Watch,
-    prefix: &'static str,
-}
+pub struct Changes(Watch);
 
 impl Records {
     /// The changes from now on. Call it before the first scan, so that none is missed.
     pub fn follow(&self, prefix: &'static str) -> Changes {
-        Changes { notices: self.store().watch(), prefix }
+        self.follow_keys(move |key| key.starts_with(prefix))
+    }
+
+    /// The same for keys of several kinds. `is_wanted` must not read records.
+    pub fn follow_keys(&self, is_wanted: impl Fn(&str) -> bool + Send + 'static) -> Changes {
+        Changes(self.store().watch().only(move |notice| match notice {
+            Notice::Put { key, .. } | Notice::Deleted { key, .. } => is_wanted(key),
+            other => *other == Notice::Replaced,
+        }))
     }
 }
 
 impl Changes {
     /// `None`: the store is closed. No change is lost if the future is dropped.
     pub async fn next(&mut self) -> Option<Changed> {
-        loop {
-            let watched = self.notices.next().await?;
-            if let Some(changed) = self.change_in(watched) {
-                return Some(changed);
-            }
-        }
+        self.0.next().await.map(change_in)
     }
 
     /// `None`: the reader has all changes that were applied before this call.
     pub fn try_next(&mut self) -> Option<Changed> {
-        loop {
-            let watched = self.notices.try_next()?;
-            if let Some(changed) = self.change_in(watched) {
-                return Some(changed);
-            }
-        }
+        self.0.try_next().map(change_in)
     }
+}
 
-    fn change_in(&self, watched: Watched) -> Option<Changed> {
-        match watched {
-            Watched::Notice(Notice::Put { key, .. }) if key.starts_with(self.prefix) => Some(Changed::Put(key)),
-            Watched::Notice(Notice::Deleted { key, .. }) if key.starts_with(self.prefix) => Some(Changed::Deleted(key)),
-            Watched::Notice(Notice::Replaced) | Watched::Missed(_) => Some(Changed::All),
-            Watched::Notice(_) => None,
-        }
+fn change_in(watched: Watched) -> Changed {
+    match watched {
+        Watched::Notice(Notice::Put { key, .. }) => Changed::Put(key),
+        Watched::Notice(Notice::Deleted { key, .. }) => Changed::Deleted(key),
+        Watched::Notice(_) | Watched::Missed(_) => Changed::All,
     }
 }
 

@@ -122,7 +122,8 @@ mod tests {
             put("x/1", versions[0], "uno").await.unwrap();
             records.remove("x/2", versions[1]).await.unwrap();
             for n in 0..other_changes {
-                put(&format!("y/{n}"), 0, "other").await.unwrap();
+                let key = format!("x/passing/{n}");
+                records.remove(&key, put(&key, 0, "passing").await.unwrap()).await.unwrap();
             }
             assert_eq!(refresh(&mut parts, &records), ["x/2 two -", "x/1 one uno"]);
             assert_eq!(refresh(&mut parts, &records), [""; 0]);

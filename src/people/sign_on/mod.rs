@@ -115,7 +115,7 @@ impl RequestBody for SignOnReturn {
 
 impl Feature for SignOn {
     fn children(self: Arc<Self>) -> Vec<ChildSpec> {
-        vec![ChildSpec::task("sign_on", self, Self::run)]
+        vec![ChildSpec::task("sign_on", self, Self::watch_provider)]
     }
 
     fn alerts(&self) -> Vec<Alert> {
@@ -141,15 +141,8 @@ impl SignOn {
         })
     }
 
-    async fn run(self: Arc<Self>) -> ! {
-        tokio::select! {
-            never = self.watch_provider() => never,
-            never = self.subjects.follow() => never,
-        }
-    }
-
     /// One failed check is no outage yet.
-    async fn watch_provider(&self) -> ! {
+    async fn watch_provider(self: Arc<Self>) -> ! {
         let mut has_failed = false;
         loop {
             let error = self.client.refresh().await.err();

@@ -4,17 +4,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::time::Duration;
 
-use futures_util::FutureExt;
-use lyncpin_cluster::runtime::polls;
 use lyncpin_config::sign_on::SignOn;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::store::Records;
 use lyncpin_node::store::changes::{Changed, Changes};
 use lyncpin_protocol::sip::transaction::fingerprint;
 use tokio::sync::Mutex;
-use tokio::task::unconstrained;
 
 use super::error::SignOnError;
 use crate::accounts::phone_problem::PageRefusal;
@@ -22,16 +18,12 @@ use crate::active_directory::{DomainAccountStatus, DomainAccounts, NameKind, Per
 use crate::registry::machine::AddressRecord;
 use crate::registry::records::{PREFIX, PersonRegistry};
 
-/// The store keeps only some thousands of notices.
-const TAKE_NOTICES_EVERY: Duration = Duration::from_millis(250);
-
 pub struct Subjects(Arc<Mutex<Index>>);
 
 struct Index {
     records: Records,
     changes: Changes,
-    /// The keys of the records that have changed since the last search. `None`: any record may have.
-    unread: Option<BTreeSet<Arc<str>>>,
+    has_read: bool,
     /// By the hash of a subject: the records that name it, or once did.
     keys: BTreeMap<u64, Vec<Arc<str>>>,
     /// The keys of the records that could not be read.
@@ -41,7 +33,7 @@ struct Index {
 impl Subjects {
     pub fn new(records: Records) -> Self {
         let (keys, unreadable) = Default::default();
-        let index = Index { changes: records.follow(PREFIX), records, unread: None, keys, unreadable };
+        let index = Index { changes: records.follow(PREFIX), records, has_read: false, keys, unreadable };
         Self(Arc::new(Mutex::new(index)))
     }
 
@@ -65,32 +57,22 @@ impl Subjects {
         let registry = PersonRegistry(index.records.clone());
         index.unreadable.iter().any(|key| registry.may_hide(key, subject))
     }
-
-    pub async fn follow(&self) -> ! {
-        loop {
-            polls::pause(TAKE_NOTICES_EVERY).await;
-            self.0.lock().await.take_notices();
-        }
-    }
 }
 
 impl Index {
-    fn take_notices(&mut self) {
-        while let Some(Some(changed)) = unconstrained(self.changes.next()).now_or_never() {
-            match (changed, &mut self.unread) {
+    fn update(&mut self) {
+        let mut unread = self.has_read.then(BTreeSet::new);
+        while let Some(changed) = self.changes.try_next() {
+            match (changed, &mut unread) {
                 (Changed::Put(key), Some(unread)) => _ = unread.insert(key),
                 (Changed::All, unread) => *unread = None,
                 _ => {}
             }
         }
-    }
+        self.has_read = true;
 
-    fn update(&mut self) {
-        self.take_notices();
         let all = || self.records.store().scan(PREFIX).into_iter().map(|record| record.key).collect();
-        for key in self.unread.replace(BTreeSet::new()).unwrap_or_else(all) {
-            // At a busy site, notices would be lost while all records are read.
-            self.take_notices();
+        for key in unread.unwrap_or_else(all) {
             let Some(record) = self.load(&key) else {
                 self.unreadable.insert(key);
                 continue;

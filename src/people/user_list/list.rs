@@ -220,7 +220,8 @@ impl UserList {
 
     /// Merges the list after each change, and then calls `publish`. Returns when the store is closed.
     pub(crate) async fn follow(self: &Arc<Self>, publish: impl Fn()) {
-        let mut notices = self.records.store().watch();
+        let is_wanted = |notice: &Notice| notice.concerns(PREFIX) || notice.concerns(MANUAL_CONTACTS);
+        let mut notices = self.records.store().watch().only(is_wanted);
         let changed = Notify::new();
         let head = head_key(Source::File);
         // For changes before this call.

@@ -56,6 +56,7 @@ pub enum Stopped {
 /// any time, together with [`take_over_soon`]. `notices` may begin before this node has joined.
 pub async fn run(node: &Arc<Node>, peers: &dyn Peers, notices: Watch) -> Stopped {
     let summaries = SharedSummaries::default();
+    let notices = notices.only(|notice| !matches!(notice, Notice::Put { .. }));
     // Every choice in this file is biased, so that the simulator can repeat a run.
     tokio::select! {
         biased;

@@ -96,8 +96,8 @@ pub struct WatchScheduler {
 impl WatchScheduler {
     /// Runs until the store is closed.
     pub async fn run(node: Arc<Node>, set_alert: SetAlert, scope: Scope) {
-        // Both sessions and the phones that people choose.
-        let mut changes = node.records.follow("");
+        let mut changes =
+            node.records.follow_keys(|key| key.starts_with(record::WATCHES) || key.starts_with(user_profile::PREFIX));
         let scheduler = Self {
             node,
             set_alert,
