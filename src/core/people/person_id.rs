@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::appearance::address_of_record;
 
 /// A SIP address as it is compared: `alice@contoso.com`. It can pass from one person to another.
-#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Address(String);
 
 impl Address {

@@ -35,7 +35,7 @@ impl RegistryAccess for People {
     fn present_list(&self) -> PresentList {
         let (registry, page_users) = (self.registry.clone(), self.last_review.lock().page_users.clone());
         let inherited_data_at = Box::new(move |address: &Address| page_users.get(&registry.address_record(address)));
-        PresentList { stored: self.list.clone(), inherited_data_at }
+        PresentList::new(self.list.clone(), inherited_data_at)
     }
 
     fn change_entry<'a>(&'a self, removed: Option<&'a str>, change: EntryChange<'a>) -> EntryChange<'a> {
@@ -50,6 +50,9 @@ impl RegistryAccess for People {
     }
 
     fn account_names(&self, users: &BTreeSet<u64>) -> Vec<String> {
+        if users.is_empty() {
+            return Vec::new();
+        }
         let book = self.accounts.load().unwrap_or_default();
         let is_meant = |user: &str| user_hash(user).is_some_and(|user| users.contains(&user));
         let accounts =
@@ -107,6 +110,8 @@ impl People {
     async fn write_plan(&self, mut plan: Plan, outdated: &[IdentityConflict]) -> Result<(), ApiError> {
         self.unlicense_leavers(&mut plan).await;
         let identities = std::mem::take(&mut plan.identities);
+        // The leavers and the questions are stored only after the entries have changed.
+        let concerns_all = plan.changes_leavers() || !outdated.is_empty() || !identities.waiting.is_empty();
         let mut leavers = BTreeMap::new();
         let mut others = BTreeMap::new();
         for (address, namesakes) in identities.namesakes {
@@ -149,8 +154,10 @@ impl People {
         held_back::remove_conflicts(&self.list, outdated, &identities.waiting).await.map_err(api_error)?;
         self.list.rebuild().await;
         self.carry_out(others).await?;
-        // The plan has stored its leavers only after their entries were removed.
-        self.request_review();
+        if concerns_all {
+            self.request_review();
+        }
+        self.note_change();
         self.review().await
     }
 }

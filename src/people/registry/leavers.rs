@@ -8,7 +8,7 @@
 //! | an administrator licenses or removes the exception | the person has access again |
 //! | the person's entries have only other phones | a mere move locks no person out |
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use lyncpin_core::people::person_id::Address;
 use lyncpin_core::people::user_index::Appearance;
@@ -84,7 +84,12 @@ impl People {
     /// Withdraws the licence of the leavers' rows in an import, which would otherwise overwrite their exceptions.
     pub(super) async fn unlicense_leavers(&self, plan: &mut Plan) {
         let registry = self.registry.clone();
-        let marked = run_blocking(move || Vec::from_iter(registry.all().filter(|one| one.person.disputed.has_left())));
+        let stated = plan.users.iter().map(|user| Address::of(&user.appearance.sip));
+        let addresses: BTreeSet<Address> = stated.chain(plan.identities.moves.keys().cloned()).collect();
+        let marked = run_blocking(move || {
+            let records = addresses.iter().filter_map(|address| registry.load(address).ok());
+            Vec::from_iter(records.filter(|one| one.person.disputed.has_left()))
+        });
         for AddressRecord { address, person, .. } in marked.await {
             let next = plan.identities.moves.get(&address).and_then(Option::as_deref).map_or(address, Address::of);
             for row in plan.users.iter_mut().map(|user| &mut user.appearance) {

@@ -193,7 +193,7 @@ impl People {
         }
     }
 
-    /// Requests a review of all addresses, after an import, a restore or an answer.
+    /// Requests a review of all addresses, after a restore, an answer, or an import of leavers.
     pub fn request_review(&self) {
         self.whole_reviews.fetch_add(1, Ordering::Relaxed);
         self.note_change();

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use lyncpin_core::people::person_id::Address;
+use lyncpin_core::people::user_index::user_hash;
 use lyncpin_core::people::user_list::{ListedUser, Source};
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_node::store::site::Edit;
@@ -27,7 +28,7 @@ impl RecordBody for IdentityConflict {
 }
 
 /// The effect of the open questions on the users file and Active Directory.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Mask {
     hidden: BTreeSet<(Source, Address)>,
     /// Former rows of the users file.
@@ -51,6 +52,12 @@ impl Mask {
 
     pub(crate) fn kept_rows(&self) -> impl Iterator<Item = SourceRow> {
         self.kept.iter().map(|user| SourceRow::new(Source::File, user.clone(), None))
+    }
+
+    /// The hashes of the addresses whose rows it hides or keeps.
+    pub(crate) fn users(&self) -> impl Iterator<Item = u64> {
+        let hidden = self.hidden.iter().map(|(_, address)| address.as_str());
+        hidden.chain(self.kept.iter().map(|user| user.appearance.sip.as_str())).filter_map(user_hash)
     }
 
     pub fn hides(&self, source: Source, sip: &str) -> bool {

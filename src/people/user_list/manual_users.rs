@@ -10,7 +10,7 @@ use lyncpin_core::people::user_index::{Appearance, FIELD_BYTES_MAX, Fault, USERS
 use lyncpin_core::people::user_list::{ListedUser, Source};
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_node::store::site::Edit;
-use lyncpin_node::store::{CommitError, CommitRefused, Loaded, Records};
+use lyncpin_node::store::{CommitError, CommitRefused, Record, Records, part_of};
 
 use super::records::{MANUAL, ManualUser, OutlineOfUser, manual_key, stable_hash};
 use super::{Difference, FaultyUser, UserList, UserRefused, source_rows};
@@ -53,48 +53,47 @@ struct ImportPlan {
 
 impl ImportPlan {
     fn new(
-        records: &Records,
+        list: &UserList,
         mut users: Vec<ListedUser>,
         ids: &EmployeeIds,
         replaces: bool,
     ) -> Result<Self, UserRefused> {
         check_users(&users)?;
-
-        let mut owners = BTreeMap::new();
-        for stored in records.load_partial::<ManualUser, OutlineOfUser>(MANUAL) {
-            let user = stored?.value.user;
-            owners.insert(user.id, user_hash(&user.appearance.sip));
-        }
-        give_ids(&mut users, owners);
+        give_ids(&mut users, list.records())?;
         users.sort_unstable_by(|one, other| one.id.cmp(&other.id));
 
-        let named: BTreeSet<u64> = users.iter().filter_map(|user| user_hash(&user.appearance.sip)).collect();
+        let (replaced, others) =
+            if replaces { (list.records().store().scan(MANUAL), 0) } else { entries_of(list, &users) };
+        if users.len() + others > USERS_MAX {
+            return Err(UserRefused::TooMany);
+        }
         let mut is_same = vec![false; users.len()];
         let mut to_remove = Vec::new();
         let mut done = Imported { added: users.len(), ..Imported::default() };
-        let mut others = 0;
-        for stored in records.load_all::<ManualUser>(MANUAL) {
-            let Loaded { key, value: ManualUser { user: stored, employee_id, .. }, .. } = stored?;
-            match users.binary_search_by(|user| user.id.cmp(&stored.id)) {
-                Ok(at) => {
-                    is_same[at] = users[at] == stored && employee_id_after(ids, &stored, &employee_id) == employee_id;
-                    done.added -= 1;
-                    done.changed += usize::from(!is_same[at]);
-                }
-                Err(_) if replaces || user_hash(&stored.appearance.sip).is_some_and(|user| named.contains(&user)) => {
-                    to_remove.push(key);
-                }
-                Err(_) => others += 1,
-            }
-        }
-        if users.len() + others > USERS_MAX {
-            return Err(UserRefused::TooMany);
+        for record in replaced {
+            let ManualUser { user: stored, employee_id, .. } = part_of::<ManualUser, ManualUser>(&record)?;
+            let Ok(at) = users.binary_search_by(|user| user.id.cmp(&stored.id)) else {
+                to_remove.push(record.key);
+                continue;
+            };
+            is_same[at] = users[at] == stored && employee_id_after(ids, &stored, &employee_id) == employee_id;
+            done.added -= 1;
+            done.changed += usize::from(!is_same[at]);
         }
 
         let mut is_same = is_same.into_iter();
         users.retain(|_| is_same.next() == Some(false));
         Ok(Self { to_write: users, done: Imported { removed: to_remove.len(), ..done }, to_remove })
     }
+}
+
+/// The records of the manual entries of these users, and the number of all other ones.
+fn entries_of(list: &UserList, users: &[ListedUser]) -> (Vec<Record>, usize) {
+    let mut index = list.index();
+    let mut records = index.records_of(&users.iter().filter_map(|user| user_hash(&user.appearance.sip)).collect());
+    records.retain(|record| record.key.starts_with(MANUAL));
+    let others = index.catalogue().rows().iter().filter(|row| row.source == Source::Manual).count() - records.len();
+    (records, others)
 }
 
 impl UserList {
@@ -209,14 +208,13 @@ impl UserList {
     /// Enters many users. The entries of a user replace all that the user had. `replaces`: entered users who are not
     /// among them are removed. It may be repeated after an error.
     pub(crate) async fn import(
-        &self,
+        self: &Arc<Self>,
         users: Vec<ListedUser>,
         ids: Arc<EmployeeIds>,
         replaces: bool,
     ) -> Result<Imported, UserRefused> {
-        let records = self.records().clone();
-        let planned_ids = ids.clone();
-        let planning = spawn_blocking(move || ImportPlan::new(&records, users, &planned_ids, replaces));
+        let (list, planned_ids) = (self.clone(), ids.clone());
+        let planning = spawn_blocking(move || ImportPlan::new(&list, users, &planned_ids, replaces));
         let ImportPlan { mut to_write, to_remove, done } =
             planning.await.map_err(|_| CommitRefused::from(CommitError::Closed))??;
 
@@ -339,21 +337,27 @@ pub(super) fn nth_id(sip: &str, n: usize) -> String {
     if n == 1 { user } else { format!("{user}#{n}") }
 }
 
-/// Gives each entry an id of its own. An entry keeps its id, unless another user has it in `owners`.
-fn give_ids(users: &mut [ListedUser], mut owners: BTreeMap<String, Option<u64>>) {
+/// Gives each entry an id of its own. An entry keeps its id, unless another user has it.
+fn give_ids(users: &mut [ListedUser], records: &Records) -> Result<(), UserRefused> {
+    let is_of_another = |id: &str, user: Option<u64>| match records.store().read(&manual_key(id)) {
+        Some(record) => {
+            part_of::<ManualUser, OutlineOfUser>(&record).map(|stored| user_hash(&stored.user.appearance.sip) != user)
+        }
+        None => Ok(false),
+    };
+    let mut given = BTreeSet::new();
     let mut counts: BTreeMap<Option<u64>, usize> = BTreeMap::new();
     let (existing, new): (Vec<usize>, Vec<usize>) = (0..users.len()).partition(|at| !users[*at].id.is_empty());
     for at in existing.into_iter().chain(new) {
         let user = &mut users[at];
         let user_key = user_hash(&user.appearance.sip);
         let count = counts.entry(user_key).or_default();
-        while user.id.is_empty() || owners.get(&user.id).is_some_and(|owner| *owner != user_key) {
+        while user.id.is_empty() || is_of_another(&user.id, user_key)? || !given.insert(user.id.clone()) {
             *count += 1;
             user.id = nth_id(&user.appearance.sip, *count);
         }
-        // Every entry has an address, so no other one gets this id now.
-        owners.insert(user.id.clone(), None);
     }
+    Ok(())
 }
 
 pub(super) fn check_id(id: &str) -> Result<(), UserRefused> {

@@ -95,8 +95,12 @@ pub struct ImportView {
 /// The version of these entries, as a preview or a form sends it back. It follows from their content in any order, so
 /// both nodes have the same one.
 pub(crate) fn version_of(entries: impl IntoIterator<Item = impl Hash>) -> String {
-    let hashes = entries.into_iter().map(|entry| BuildHasherDefault::<DefaultHasher>::new().hash_one(entry));
-    format!("{:016x}", hashes.fold(0, u64::wrapping_add))
+    format!("{:016x}", entries.into_iter().map(digest_of).fold(0, u64::wrapping_add))
+}
+
+/// A hash that is the same at both nodes.
+pub(crate) fn digest_of(entry: impl Hash) -> u64 {
+    BuildHasherDefault::<DefaultHasher>::new().hash_one(entry)
 }
 
 /// The names for [`ImportView::decoded`]. A person whose name is ASCII may have another such text.

@@ -100,7 +100,16 @@ impl People {
             plan: &Default::default(),
         };
         let terms = Terms { replace, accept_loss: true, ..Terms::default() };
-        Plan::new(&self.present_list(), ("users.csv", table.into()), &rules, answers, terms).unwrap()
+        let plan = Plan::new(self.present_list(), ("users.csv", table.into()), &rules, answers, terms).unwrap();
+        if !replace {
+            let (rows, diagnostics, columns) = files::import_rows("users.csv", table.into(), &rules);
+            let mut whole = Plan::of_rows(&self.present_list(), (rows, diagnostics), &rules, answers, terms).unwrap();
+            whole.view.columns = columns;
+            let [narrow, whole] = [&plan, &whole]
+                .map(|one| format!("{:?}", (&one.view, &one.users, &one.identities, &one.conflicts, one.manual_after)));
+            assert_eq!(narrow, whole, "the comparison with the whole list has another result");
+        }
+        plan
     }
 
     async fn import_table(&self, table: &str, replace: bool, answers: &Answers) {

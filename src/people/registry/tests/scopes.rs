@@ -19,6 +19,16 @@ fn address(n: usize) -> Address {
     Address::of(&format!("u{n}@x.test"))
 }
 
+/// The action chooses the columns.
+fn table_of_one_row(action: u8, id: usize, ListedUser { appearance, person, .. }: &ListedUser) -> String {
+    let (Appearance { sip, line, device, .. }, name) = (appearance, &person.name);
+    match action {
+        8 => format!("sip,line,device,name\n{sip},{line},{device},{name}"),
+        9 => format!("sip,line,device,name,partition\n{sip},{line},{device},{name},P{id}"),
+        _ => format!("line,device,name,employee id\n{line},{device},{name},{id}"),
+    }
+}
+
 impl People {
     async fn take_step(&self, (action, id, at, name, phone): Step) {
         let appearance = Appearance::new(address(at).sip(), format!("tel:510{phone}"), format!("510{phone}"));
@@ -49,6 +59,10 @@ impl People {
                 accounts.retain(|account| account.id != user.id);
                 accounts.extend((action == 4).then_some(user));
                 merged(self.list.replace(Source::ActiveDirectory, accounts, Vec::new()).await.map(drop)).await
+            }
+            (8.., _) => {
+                self.import_table(&table_of_one_row(action, id, &user), false, &Answers::default()).await;
+                Ok(())
             }
             (6, _) => {
                 let (name, user) = (format!("a{id}"), Some(address(at).sip()));
@@ -89,7 +103,7 @@ proptest! {
 
     #[test]
     fn single_changes_have_the_results_of_whole_reviews(
-        steps in prop::collection::vec((0..8_u8, 0..4_usize, 0..ADDRESSES, 0..NAMES.len(), 0..ADDRESSES), 10..30),
+        steps in prop::collection::vec((0..11_u8, 0..4_usize, 0..ADDRESSES, 0..NAMES.len(), 0..ADDRESSES), 10..30),
     ) {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build().unwrap();
         let (narrow, whole) = runtime.block_on(async { (People::in_memory().await, People::in_memory().await) });
@@ -112,4 +126,7 @@ async fn a_single_change_compares_only_its_surroundings() {
     people.list.save(ListedUser { id: String::new(), appearance, person: Person::default() }, 0).await.unwrap();
     assert!(people.compare(&mut BTreeMap::new()).await.unwrap());
     assert_eq!(people.last_review.lock().compared, Some([Address::of("new@x.test"), address(1)].into()));
+
+    people.import_table("sip,line,device,name\nu7@x.test,tel:5007,5007,Anna Berg", false, &Answers::default()).await;
+    assert_eq!(people.whole_reviews.load(Ordering::Relaxed), 0);
 }

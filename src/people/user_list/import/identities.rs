@@ -10,7 +10,8 @@ use lyncpin_core::people::user_index::user_hash;
 use lyncpin_core::people::user_list::{ListedUser, Source};
 use lyncpin_protocol::text::counted;
 
-use super::plan::{PresentList, key};
+use super::plan::key;
+use super::present_list::PresentList;
 use crate::files::{ImportedRow, is_generated, unused_address};
 use crate::identity::{
     Answer, Comparison, Description, Extent, IdentityConflict, InheritedData, Key, MatchResult, Person, Resemblances,
@@ -142,8 +143,8 @@ fn changed_groups(
     }
     groups.retain(|(user, is_disabled), _| *is_disabled || !unchanged.contains(user));
 
-    let mut taken = listed.clone();
-    taken.extend(groups.keys().map(|(user, _)| *user));
+    let others = list.others.users.iter().chain(groups.keys().map(|(user, _)| user));
+    let mut taken: BTreeSet<u64> = listed.iter().chain(others).copied().collect();
     for ((user, _), group) in &groups {
         let first = &rows[group[0]];
         if first.absent.address && listed.contains(user) {
@@ -195,7 +196,7 @@ impl Sides {
                 }
             }
         }
-        sides.extent = Extent { people_count: manual.len(), changed_count: 0 };
+        sides.extent = Extent { people_count: manual.len() + list.others.manual_people, changed_count: 0 };
 
         for group in similar.into_iter().map(|at| &groups[at]) {
             let first = &rows[group[0]];

@@ -2,6 +2,7 @@
 
 mod identities;
 mod plan;
+mod present_list;
 pub mod progress;
 pub(crate) mod queue;
 pub(crate) mod upload;
@@ -31,13 +32,14 @@ use utoipa_axum::routes;
 
 pub use self::identities::Identities;
 use self::plan::key;
-pub use self::plan::{Plan, PresentList, Terms, is_same_line};
+pub use self::plan::{Plan, Terms, is_same_line};
+pub use self::present_list::PresentList;
 use self::queue::ImportQueue;
 use self::upload::Upload;
 use super::feature::Users;
 use super::leavers::still_out;
 use super::records::BLOCKED;
-use super::view::{ImportView, version_of};
+use super::view::ImportView;
 use super::{Leavers, UserList, source_rows};
 use crate::files::{ColumnChoice, ImportRules, ImportedRow};
 use crate::identity::{Answers, Description, Key, QuestionsView, Resemblances, summary};
@@ -166,9 +168,9 @@ async fn import(
         let rules = ImportRules { bytes_max, users_max, encoding, columns: &columns, plan: &feature.dial_plan() };
         let terms = Terms { replace, accept_loss, users: Some(&feature), voters: voters.as_deref() };
         // The version is read before a preview and after the plan of an import, so a change meanwhile is a conflict too.
-        let shown = if dry_run { list_version(&feature) } else { String::new() };
-        let plan = Plan::new(&feature.register().present_list(), (&name, bytes), &rules, &answers, terms);
-        let is_outdated = version.is_some_and(|version| version != list_version(&feature));
+        let shown = if dry_run { PresentList::version(&feature.list) } else { String::new() };
+        let plan = Plan::new(feature.register().present_list(), (&name, bytes), &rules, &answers, terms);
+        let is_outdated = version.is_some_and(|version| version != PresentList::version(&feature.list));
         ((!is_outdated).then_some(plan), shown, permit)
     };
     let (mut plan, shown, _permit) = match state.scans.run(state.backend(), planning).await {
@@ -208,10 +210,6 @@ async fn import(
         return Ok(error_response(StatusCode::CONFLICT, format!("{reason}; {advice}")));
     }
     Ok((detail, Json(ImportResult { view, questions: conflicts })).into_response())
-}
-
-fn list_version(users: &Users) -> String {
-    version_of(users.register().present_list().entries().map(|row| (row.source.name(), row.user, row.employee_id)))
 }
 
 /// Why the users of this file are not entered.

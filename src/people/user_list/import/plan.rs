@@ -17,18 +17,17 @@ use lyncpin_protocol::sip::transaction::fingerprint;
 use lyncpin_protocol::text::listed;
 
 use super::identities::{Identities, Sides};
+use super::present_list::PresentList;
 use super::{blocked_after, keep_blocked, keep_out};
 use crate::files::{
     Absent, Appearance, CUT_OFF, ImportRules, ImportedRow, Loss, USERS_LOST, import_rows, is_generated, word_for_phone,
 };
-use crate::identity::{
-    Answer, AnswerError, Answers, Description, Extent, IdentityConflict, InheritedData, first_names,
-};
+use crate::identity::{Answer, AnswerError, Answers, Description, Extent, IdentityConflict, first_names};
 use crate::user_list::feature::Users;
 use crate::user_list::machine::UserImport;
 use crate::user_list::manual_users::EmployeeIds;
 use crate::user_list::records::{BLOCKED, LEAVERS};
-use crate::user_list::source_rows::{self, SourceRow};
+use crate::user_list::source_rows::SourceRow;
 use crate::user_list::view::{ImportChangeView, ImportView, RowProblemView, decoded_names};
 use crate::user_list::{Difference, Leavers, UserList, UserRefused};
 
@@ -38,29 +37,6 @@ const REPORTED_MAX: usize = 200;
 const LINES_COMPARED_MAX: usize = 64;
 /// Accounts that one warning names.
 const NAMED_MAX: usize = 20;
-
-/// The user list before an import.
-pub struct PresentList {
-    pub stored: Arc<UserList>,
-    /// The stake of the person at an address.
-    pub inherited_data_at: Box<dyn Fn(&Address) -> InheritedData + Send>,
-}
-
-impl PresentList {
-    /// The sources of each user are in the order in which they count.
-    pub(super) fn entries(&self) -> impl Iterator<Item = SourceRow> {
-        source_rows::masked(&self.stored)
-    }
-
-    /// Like [`Appearance::phone_hash`], but also equal if only one entry names the default phone system.
-    fn phone_hash(&self, entry: &Appearance) -> u64 {
-        Appearance { system: self.stored.config.system_named(entry.system.as_deref()), ..entry.clone() }.phone_hash()
-    }
-
-    fn has_further_phone(&self, entry: &Appearance) -> bool {
-        self.stored.in_use().user_index.appearances_of(&entry.sip).any(|other| other.device != entry.device)
-    }
-}
 
 /// The changes that an import makes.
 #[derive(Default)]
@@ -101,13 +77,28 @@ pub struct Terms<'v> {
 impl Plan {
     /// Reads a file, and compares it with the list. The end of `name` selects the format.
     pub fn new(
-        list: &PresentList,
+        mut list: PresentList,
         (name, bytes): (&str, Vec<u8>),
         rules: &ImportRules<'_>,
         answers: &Answers,
         terms: Terms<'_>,
     ) -> Result<Self, AnswerError> {
-        let (mut rows, mut diagnostics, columns) = import_rows(name, bytes, rules);
+        let (rows, diagnostics, columns) = import_rows(name, bytes, rules);
+        if !terms.replace {
+            list.narrow_to(&rows);
+        }
+        let mut plan = Self::of_rows(&list, (rows, diagnostics), rules, answers, terms)?;
+        plan.view.columns = columns;
+        Ok(plan)
+    }
+
+    pub(crate) fn of_rows(
+        list: &PresentList,
+        (mut rows, mut diagnostics): (Vec<ImportedRow>, Vec<Diagnostic>),
+        rules: &ImportRules<'_>,
+        answers: &Answers,
+        terms: Terms<'_>,
+    ) -> Result<Self, AnswerError> {
         let leavers = keep_out(list, &mut rows, terms, &mut diagnostics);
         diagnostics.extend(keep_blocked(list, &mut rows));
         let decoded = decoded_names(rows.iter().map(|row| &row.user.person), rules.encoding);
@@ -117,7 +108,6 @@ impl Plan {
         conflicts.sort_by_cached_key(|conflict| conflict.before.to_string());
         let answered = answers.assign(&conflicts)?;
         let mut plan = Self::with_answers(list, sides, (rows, diagnostics), &answered, terms);
-        plan.view.columns = columns;
         plan.view.decoded = decoded;
         Ok(Self { conflicts, answered, leavers, ..plan })
     }
@@ -152,6 +142,11 @@ impl Plan {
         let is_licensed =
             self.users.iter().filter(|user| key(user) == person).map(|user| user.appearance.licensed).max();
         self.removed.contains(&person) || is_licensed == Some(false)
+    }
+
+    /// Whether it marks people as having left, or ends such a mark.
+    pub(crate) fn changes_leavers(&self) -> bool {
+        self.leavers.is_some()
     }
 
     /// Stores the users, and merges the list. The moves of [`Identities`] must be stored first.
@@ -308,6 +303,7 @@ impl Diff<'_> {
     fn read_list(&mut self, list: &PresentList, users: &mut BTreeMap<u64, User>) {
         let held =
             BTreeSet::from_iter(self.identities.waiting.iter().filter_map(|one| user_hash(one.address.as_str())));
+        (self.before_count, self.others.people) = (list.others.manual_entries, list.others.manual_entries);
         for row in list.entries() {
             let (source, entry) = (row.source, &row.user);
             let mut next = Some(key(entry));

@@ -9,9 +9,9 @@ use lyncpin_core::people::user_list::{ListedUser, Source};
 use super::user_in;
 use crate::identity::Description;
 use crate::user_list::source_rows::SourceRow;
-use crate::user_list::view::UserColumn;
+use crate::user_list::view::{UserColumn, digest_of};
 
-const SEPARATOR: &str = "\u{1f}";
+const SEPARATOR: char = '\u{1f}';
 
 #[derive(Default)]
 pub(crate) struct Catalogue {
@@ -33,6 +33,8 @@ pub(crate) struct RowSummary {
     texts: Box<str>,
     address_bytes: usize,
     name_key: Box<str>,
+    /// Of all that an import compares.
+    digest: u64,
 }
 
 impl RowSummary {
@@ -45,9 +47,10 @@ impl RowSummary {
             source: row.source,
             id: id.as_str().into(),
             key,
-            texts: texts.join(SEPARATOR).into(),
+            texts: texts.join(&SEPARATOR.to_string()).into(),
             address_bytes: texts[0].len(),
             name_key: sort_key(&person.name).unwrap_or_default().into(),
+            digest: digest_of((row.source, &row.user, &row.employee_id)),
         }
     }
 
@@ -103,11 +106,30 @@ impl Catalogue {
         &self.rows
     }
 
+    /// It changes with any row.
+    pub fn digest(&self) -> u64 {
+        self.rows.iter().map(|row| row.digest).fold(0, u64::wrapping_add)
+    }
+
+    /// The users who have one of these devices, whatever its partition, phone system and further parameters.
+    pub fn users_of_devices(&self, devices: &[&String]) -> impl Iterator<Item = u64> + use<'_> {
+        let wanted = BTreeSet::from_iter(devices.iter().map(|device| without_parameters(device).to_lowercase()));
+        let is_wanted = move |device: &str| wanted.contains(without_parameters(device));
+        self.rows
+            .iter()
+            .filter(move |row| row.texts.split(SEPARATOR).nth(2).is_some_and(&is_wanted))
+            .map(|row| row.user)
+    }
+
     /// The users who have a fact of this description. A fact that more than `sharing_max` have leads to none of them.
     pub fn resembling(&self, description: &Description, sharing_max: usize) -> BTreeSet<u64> {
         let sharing = description.hashes().map(|fact| having(&self.facts, fact, |(fact, _)| *fact));
         sharing.filter(|users| users.len() <= sharing_max).flatten().map(|(_, user)| *user).collect()
     }
+}
+
+fn without_parameters(device: &str) -> &str {
+    device.split_once(';').map_or(device, |(name, _)| name).trim()
 }
 
 /// The items of `sorted` with this hash.
