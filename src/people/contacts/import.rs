@@ -3,18 +3,19 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use lyncpin_config::{Config, Diagnostic, Encoding};
+use lyncpin_core::numbers::dial_plan::DialPlan;
 use lyncpin_core::people::phone_book::{Contact, name_key, uri_of_number};
 use lyncpin_node::memory_limit::{FILE_CONTACT, ListSize, Room};
 use serde::Deserialize;
 use utoipa::IntoParams;
 
-use super::{CONTACTS_MAX, ContactChanges, ContactRefused, uris};
+use super::{CONTACTS_MAX, ContactChanges, ContactRefused, Scope, uris};
 use crate::files::{
     ContactColumns, FileContact, FileContacts, Loss, NUMBERS_MAX, Purpose, complete_person, import_contacts,
 };
 use crate::identity::are_readings_of_one_name;
 use crate::phone_book::ListedContact;
-use crate::user_list::view::{ImportChangeView, ImportView, RowProblemView, decoded_names, version_of};
+use crate::user_list::view::{ImportChangeView, ImportView, RowProblemView, decoded_names, digest_of, version_of};
 
 /// Changes, or problems, in a preview.
 const SHOWN_MAX: usize = 200;
@@ -22,6 +23,8 @@ const SHOWN_MAX: usize = 200;
 const SHARING_MAX: usize = 64;
 /// A shorter `UID` may be a counter, which another address book has for another person.
 const UNIQUE_UID_BYTES_MIN: usize = 16;
+/// A longer file is compared with all contacts.
+const SHORT_BYTES_MAX: usize = 16 * 1024;
 
 /// The options of an import.
 #[derive(Default, Deserialize, IntoParams)]
@@ -46,6 +49,16 @@ pub(super) struct ImportTerms {
     version: Option<String>,
 }
 
+impl Scope {
+    pub fn of_import(file: &[u8], terms: &ImportTerms, plan: &DialPlan) -> Self {
+        if terms.replace || file.len() > SHORT_BYTES_MAX {
+            return Self::All;
+        }
+        let ImportTerms { encoding, columns, .. } = terms;
+        Self::Rows(import_contacts(file.to_vec(), *encoding, SHORT_BYTES_MAX, columns, plan, Purpose::Count).contacts)
+    }
+}
+
 impl ContactChanges {
     pub fn import(
         &mut self,
@@ -53,11 +66,11 @@ impl ContactChanges {
         terms: &ImportTerms,
         config: &Config,
     ) -> Result<ImportView, ContactRefused> {
-        let version = version_of(self.stored.values());
+        let version = version_of([self.stored.values().map(digest_of).fold(self.others.digest, u64::wrapping_add)]);
         if terms.version.as_ref().is_some_and(|shown| *shown != version) {
             return Err(ContactRefused::OutdatedPreview);
         }
-        let room = Room::now().replacing(self.stored.len());
+        let room = Room::now().replacing(self.count());
         let FileContacts { contacts, faults, warnings, columns, incomplete } =
             self.read(file, terms, config.users.file_bytes_max)?;
         let mut diagnostics = if faults.is_empty() { warnings } else { faults };
@@ -71,13 +84,13 @@ impl ContactChanges {
         let mut view = self.compare(contacts, &incomplete, terms.replace);
         view.columns = columns;
         view.decoded = decoded;
-        let after = self.stored.len() + view.new - view.removed;
+        let after = self.count() + view.new - view.removed;
         if after > CONTACTS_MAX {
             return Err(ContactRefused::TooMany);
         }
 
         view.faults = diagnostics.iter().filter(|diagnostic| diagnostic.is_fault()).count();
-        let loss = if terms.accept_loss { None } else { Loss::detect(self.stored.len(), after) };
+        let loss = if terms.accept_loss { None } else { Loss::detect(self.count(), after) };
         if let Some(Loss { before, after }) = loss {
             let diagnostic =
                 Diagnostic::warning("most_lost", "accept_loss").remedy("if that is meant, confirm it (--accept-loss)");

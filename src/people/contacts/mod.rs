@@ -26,7 +26,8 @@ use lyncpin_node::store::site::Edit;
 use lyncpin_node::store::{Record, part_of};
 
 pub use self::routes::{ContactFields, ContactView, ContactsView};
-use crate::files::NUMBERS_MAX;
+use self::search::Others;
+use crate::files::{FileContact, NUMBERS_MAX};
 use crate::phone_book::{ContactBucket, ListedContact, contacts_in};
 use crate::user_list::UserList;
 use crate::user_list::feature::Users;
@@ -82,34 +83,38 @@ enum Scope {
     Edited(String, Contact),
     /// Those that this new one could repeat.
     New(Contact),
+    /// Those that these rows of a short file could change.
+    Rows(Vec<FileContact>),
 }
 
 impl Scope {
-    /// Returns at least these contacts.
-    fn read(&self, list: &UserList) -> Vec<ListedContact> {
+    /// Returns at least these contacts. If contacts may be added, it also returns the others.
+    fn read(&self, list: &UserList) -> (Vec<ListedContact>, Others) {
+        let with_id = |id: &str| {
+            let record = list.records().store().read(&bucket_of(MANUAL_CONTACTS, id));
+            record.as_ref().map(contacts_in).unwrap_or_default()
+        };
         match self {
-            Self::One(id) => {
-                let record = list.records().store().read(&bucket_of(MANUAL_CONTACTS, id));
-                record.as_ref().map(contacts_in).unwrap_or_default()
-            }
+            Self::One(id) => (with_id(id), Others::default()),
             Self::Edited(id, contact) => {
-                [Self::One(id.clone()).read(list), list.entered_contacts().named(&contact.person.name)].concat()
+                ([with_id(id), list.entered_contacts().named(&contact.person.name)].concat(), Others::default())
             }
-            Self::New(contact)
+            Self::New(contact) => {
+                let index = list.entered_contacts();
+                let namesakes = index.named(&contact.person.name);
+                let others = index.without(&namesakes);
+                (namesakes, others)
+            }
+            Self::Rows(rows)
                 if let index = list.entered_contacts()
-                    && index.count() < CONTACTS_MAX
-                    && !index.has_id(&first_id(contact)) =>
+                    && let Some(similar) = index.resembling(rows) =>
             {
-                index.named(&contact.person.name)
+                let others = index.without(&similar);
+                (similar, others)
             }
-            Self::New(_) | Self::All => list.listed_contacts(MANUAL_CONTACTS).collect(),
+            Self::Rows(_) | Self::All => (list.listed_contacts(MANUAL_CONTACTS).collect(), Others::default()),
         }
     }
-}
-
-/// The id of a new contact, unless another one has it.
-fn first_id(contact: &Contact) -> String {
-    id_from(&format!("{} {:?}", contact.person.name, contact.numbers))
 }
 
 fn id_from(text: &str) -> String {
@@ -140,10 +145,10 @@ impl Users {
         let records = target.records();
         records.store().catch_up().await.map_err(ApiError::failed)?;
 
-        let (list, is_import) = (target.clone(), matches!(scope, Scope::All));
+        let (list, is_import) = (target.clone(), matches!(scope, Scope::All | Scope::Rows(_)));
         let plan = self.dial_plan();
         let deciding = run_blocking(move || {
-            let mut changes = ContactChanges::new(scope.read(&list).into_iter(), plan);
+            let mut changes = ContactChanges::new(scope.read(&list), plan);
             decide(&mut changes).map(|result| (result, changes.changed, changes.shown))
         });
         let (result, changed, shown) = deciding.await.map_err(ApiError::refused)?;
@@ -218,6 +223,7 @@ struct ContactChanges {
     pub plan: Arc<DialPlan>,
     /// By id, before any change.
     pub stored: BTreeMap<String, ListedContact>,
+    others: Others,
     /// `None`: it is removed.
     pub changed: BTreeMap<String, Option<ListedContact>>,
     /// The contact that a form has shown. It must still be stored when the change is committed.
@@ -240,13 +246,18 @@ fn uris(contact: &Contact, plan: &DialPlan) -> Vec<String> {
 }
 
 impl ContactChanges {
-    pub fn new(stored: impl Iterator<Item = ListedContact>, plan: Arc<DialPlan>) -> Self {
-        let stored = BTreeMap::from_iter(stored.map(|listed| (listed.id.clone(), listed)));
+    pub fn new((stored, others): (Vec<ListedContact>, Others), plan: Arc<DialPlan>) -> Self {
+        let stored = BTreeMap::from_iter(stored.into_iter().map(|listed| (listed.id.clone(), listed)));
         let mut by_name: HashMap<String, WithName> = HashMap::new();
         for (id, listed) in &stored {
             by_name.entry(name_key(&listed.contact.person.name)).or_default().ids.push(id.clone());
         }
-        Self { plan, stored, changed: BTreeMap::new(), shown: None, by_name }
+        Self { plan, stored, others, changed: BTreeMap::new(), shown: None, by_name }
+    }
+
+    /// The number of all contacts, before any change.
+    pub fn count(&self) -> usize {
+        self.stored.len() + self.others.count()
     }
 
     /// The id under which this contact is stored.
@@ -272,8 +283,8 @@ impl ContactChanges {
 
     /// The id follows from the contact, so two nodes that add it at the same time store it once.
     pub fn insert(&mut self, contact: Contact, uid: String) {
-        let mut id = first_id(&contact);
-        while self.stored.contains_key(&id) || self.changed.contains_key(&id) {
+        let mut id = id_from(&format!("{} {:?}", contact.person.name, contact.numbers));
+        while self.stored.contains_key(&id) || self.changed.contains_key(&id) || self.others.have_id(&id) {
             id = id_from(&(id + &contact.person.mail));
         }
         self.changed.insert(id.clone(), Some(ListedContact { id, contact, uid }));
@@ -283,7 +294,7 @@ impl ContactChanges {
         if self.find(&contact).is_some() {
             return Err(ContactRefused::Exists);
         }
-        if self.stored.len() >= CONTACTS_MAX {
+        if self.count() >= CONTACTS_MAX {
             return Err(ContactRefused::TooMany);
         }
         self.insert(contact, String::new());

@@ -219,9 +219,10 @@ async fn import(
         let reason = "the workbook has several sheets, and the contacts of the others would be removed; choose a sheet";
         return Err(error_response(StatusCode::CONFLICT, reason).into());
     }
+    let scope = Scope::of_import(&bytes, &terms, &users.dial_plan());
     // The turn goes with the file: if the client leaves, the next import still waits until this memory is free.
     let (view, _permit) =
-        change(&state, Scope::All, move |contacts| Ok((contacts.import(bytes, &terms, &config)?, permit))).await?;
+        change(&state, scope, move |contacts| Ok((contacts.import(bytes, &terms, &config)?, permit))).await?;
     drop(running);
     Ok(Json(ImportView { sheets, workbook: notes, ..view }))
 }

@@ -1,5 +1,6 @@
-//! Searches the entered contacts without decoding them. It takes about 120 bytes for each.
+//! Searches the entered contacts without decoding them. It takes about 140 bytes for each.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use lyncpin_core::people::phone_book::{name_key, sort_key};
@@ -8,9 +9,14 @@ use lyncpin_node::store::kinds::MANUAL_CONTACTS;
 use lyncpin_node::store::{Parts, Record};
 use parking_lot::{Mutex, MutexGuard};
 
+use crate::files::FileContact;
 use crate::phone_book::{ListedContact, contacts_in};
 use crate::user_list::UserList;
 use crate::user_list::records::stable_hash;
+use crate::user_list::view::digest_of;
+
+/// Each decodes its whole record, so for more it is faster to read all.
+const CONCERNED_MAX: usize = 1_024;
 
 pub(crate) type EnteredContacts = Mutex<ContactIndex>;
 
@@ -20,6 +26,8 @@ pub(crate) struct ContactIndex(Parts<(Record, Box<[Summary]>)>);
 
 struct Summary {
     id: u64,
+    uid: u64,
+    digest: u64,
     /// The hash of the [`name_key`].
     name: u64,
     /// The [`sort_key`] of all texts. It begins with that of the name.
@@ -30,11 +38,13 @@ struct Summary {
 }
 
 impl Summary {
-    fn of(ListedContact { id, contact, .. }: &ListedContact) -> Self {
+    fn of(listed @ ListedContact { id, contact, uid }: &ListedContact) -> Self {
         let [name, words] = [&contact.person.name, &contact.person.texts().join(" ")].map(|text| sort_key(text));
         let digits = Vec::from_iter(contact.numbers.iter().map(|number| significant_digits(number)));
         Self {
             id: stable_hash(id),
+            uid: stable_hash(uid),
+            digest: digest_of(listed),
             name: stable_hash(&name_key(&contact.person.name)),
             words: words.unwrap_or_default().into(),
             name_bytes: name.unwrap_or_default().len(),
@@ -44,6 +54,24 @@ impl Summary {
 
     fn name_key(&self) -> &str {
         self.words.get(..self.name_bytes).unwrap_or_default()
+    }
+}
+
+/// The contacts that a change does not read.
+#[derive(Default)]
+pub(super) struct Others {
+    ids: Vec<u64>,
+    /// The sum of their [`digest_of`].
+    pub digest: u64,
+}
+
+impl Others {
+    pub fn count(&self) -> usize {
+        self.ids.len()
+    }
+
+    pub fn have_id(&self, id: &str) -> bool {
+        self.ids.contains(&stable_hash(id))
     }
 }
 
@@ -63,10 +91,6 @@ impl UserList {
 }
 
 impl ContactIndex {
-    pub(super) fn count(&self) -> usize {
-        self.0.iter().map(|(_, (_, summaries))| summaries.len()).sum()
-    }
-
     /// The contacts that have this id, each of these words, or these digits in a number: the first ones by name, and the
     /// number of all.
     pub(super) fn find(&self, search: &str, max: usize) -> (Vec<ListedContact>, usize) {
@@ -88,9 +112,30 @@ impl ContactIndex {
         self.first(|one| one.name == name, usize::MAX).0
     }
 
-    pub(super) fn has_id(&self, id: &str) -> bool {
-        let id = stable_hash(id);
-        self.0.iter().flat_map(|(_, (_, summaries))| summaries).any(|one| one.id == id)
+    /// At least the contacts that have the name, the `UID` or a number of one of these rows. `None`: they are many.
+    pub(super) fn resembling(&self, rows: &[FileContact]) -> Option<Vec<ListedContact>> {
+        let names = BTreeSet::from_iter(rows.iter().map(|row| stable_hash(&name_key(&row.contact.person.name))));
+        let uids = BTreeSet::from_iter(rows.iter().filter(|row| !row.uid.is_empty()).map(|row| stable_hash(&row.uid)));
+        let numbers = rows.iter().flat_map(|row| &row.contact.numbers);
+        let numbers = BTreeSet::from_iter(numbers.map(|number| significant_digits(number)));
+        let is_found = |one: &Summary| {
+            names.contains(&one.name)
+                || uids.contains(&one.uid)
+                || one.digits.split(' ').any(|digits| numbers.contains(digits))
+        };
+        let (found, total) = self.first(is_found, CONCERNED_MAX);
+        (total <= CONCERNED_MAX).then_some(found)
+    }
+
+    /// All contacts but these.
+    pub(super) fn without(&self, contacts: &[ListedContact]) -> Others {
+        let read = BTreeSet::from_iter(contacts.iter().map(|listed| stable_hash(&listed.id)));
+        let mut others = Others::default();
+        for one in self.0.iter().flat_map(|(_, (_, summaries))| summaries).filter(|one| !read.contains(&one.id)) {
+            others.ids.push(one.id);
+            others.digest = others.digest.wrapping_add(one.digest);
+        }
+        others
     }
 
     fn first(&self, is_found: impl Fn(&Summary) -> bool, max: usize) -> (Vec<ListedContact>, usize) {

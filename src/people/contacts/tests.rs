@@ -1,9 +1,13 @@
-//! Imports and exports, without a store.
+//! Imports and exports. Each import must have the same result as one that reads all contacts.
 
 use lyncpin_config::Config;
+use lyncpin_node::store::{MemoryStore, Records};
 use serde_json::{Value, json};
 
+use super::import::ImportTerms;
 use super::*;
+use crate::files::FileUsers;
+use crate::user_list::FileRead;
 use crate::user_list::view::ImportView;
 
 /// The dial plan and the stored contacts of a site.
@@ -23,13 +27,38 @@ impl Site {
         Self::new(Some("49"), Some("69"))
     }
 
+    fn changes(&self) -> ContactChanges {
+        ContactChanges::new((self.stored.clone(), Others::default()), self.plan.clone())
+    }
+
+    /// As a node reads them for this file.
+    fn changes_for(&self, file: &str, terms: &ImportTerms) -> ContactChanges {
+        let reading = async {
+            let records = Records::join(Arc::new(MemoryStore::new()), "node1").await.unwrap();
+            for listed in &self.stored {
+                let bucket = ContactBucket { contacts: vec![listed.clone()] };
+                let key = format!("{MANUAL_CONTACTS}{}", listed.id);
+                records.commit(&key, 0, Default::default(), &bucket).await.unwrap();
+            }
+            let (config, file_users) = (Config::default(), FileUsers::default());
+            let list =
+                UserList::open(records, &config, "node1".into(), false, file_users, FileRead::WhileRunning).await;
+            Scope::of_import(file.as_bytes(), terms, &self.plan).read(&list)
+        };
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build().unwrap();
+        ContactChanges::new(runtime.block_on(reading), self.plan.clone())
+    }
+
     fn import(&mut self, file: &str) -> ImportView {
         self.import_with(file, json!({}))
     }
 
     fn import_with(&mut self, file: &str, terms: Value) -> ImportView {
-        let mut changes = ContactChanges::new(self.stored.iter().cloned(), self.plan.clone());
-        let view = changes.import(file.into(), &serde_json::from_value(terms).unwrap(), &Config::default()).unwrap();
+        let terms = serde_json::from_value(terms).unwrap();
+        let (mut changes, mut of_all) = (self.changes_for(file, &terms), self.changes());
+        let view = changes.import(file.into(), &terms, &Config::default()).unwrap();
+        assert_eq!(of_all.import(file.into(), &terms, &Config::default()).unwrap(), view);
+        assert_eq!(of_all.changed, changes.changed);
         self.stored.retain(|listed| !changes.changed.contains_key(&listed.id));
         self.stored.extend(changes.changed.into_values().flatten());
         view
@@ -148,12 +177,23 @@ fn an_edit_cannot_repeat_another_contact() {
     let mut site = Site::in_frankfurt();
     site.import("name,phone\nUte,069 5551\nUdo,069 5552\n");
     let [one, other] = &site.stored[..] else { panic!("{:?}", site.listed()) };
-    let edit = |next: Contact| {
-        ContactChanges::new(site.stored.iter().cloned(), site.plan.clone()).replace(one.id.clone(), None, Some(next))
-    };
+    let edit = |next: Contact| site.changes().replace(one.id.clone(), None, Some(next));
     assert!(matches!(edit(other.contact.clone()), Err(ContactRefused::Exists)));
     assert!(
         edit(Contact { numbers: other.contact.numbers.clone(), ..one.contact.clone() }).is_ok(),
         "they may share it"
     );
+}
+
+#[test]
+fn a_short_file_reads_only_similar_contacts_and_takes_the_id_of_no_other() {
+    let mut site = Site::in_frankfurt();
+    let file = "name,phone\nUte,069 5550100";
+    site.import(&format!("{file}\nUdo,069 5550101"));
+    assert_eq!(site.changes_for(file, &ImportTerms::default()).stored.len(), 1);
+
+    let renamed = site.stored.iter_mut().find(|listed| listed.contact.person.name == "Ute").unwrap();
+    (renamed.contact.person.name, renamed.contact.numbers) = ("Eva".into(), vec!["069 5550102".into()]);
+    site.import(file);
+    assert_eq!(site.listed(), ["Eva: 069 5550102", "Udo: 069 5550101", "Ute: 069 5550100"]);
 }
