@@ -248,8 +248,9 @@ impl People {
         subjects.extend(person.subject.into_iter().chain(barred_subjects));
         for subject in &subjects {
             self.registry.0.note_removed(&[right_of(subject)], now_ms()).await.map_err(ApiError::failed)?;
-            for named in self.registry.naming(subject).await {
-                self.change_address_record(&named.address, |address_record| address_record.forget(subject)).await?;
+            let (tracker, named) = (self.tracker.clone(), subject.clone());
+            for address in run_blocking(move || tracker.naming(&named)).await {
+                self.change_address_record(&address, |address_record| address_record.forget(subject)).await?;
             }
         }
         let forget = move |book: &mut AccountBook| {

@@ -12,7 +12,6 @@ use lyncpin_core::people::user_index::user_hash;
 use lyncpin_core::people::user_profile::UserProfile;
 use lyncpin_node::calls::PhoneCall;
 use lyncpin_node::history::{People, Tenure};
-use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_node::store::site::{Edit, EditError};
 use lyncpin_node::store::{RecordBody, Records, Unreadable, part_of};
@@ -88,13 +87,6 @@ impl PersonRegistry {
     /// Reads every record, and skips unreadable ones.
     pub fn all(&self) -> impl Iterator<Item = AddressRecord> {
         self.0.load_partial::<AddressRecord, AddressRecord>(PREFIX).flatten().map(|stored| stored.value)
-    }
-
-    /// The records that bind or bar this account of single sign-on. Reads every record, on another thread.
-    pub(crate) async fn naming(&self, subject: &str) -> Vec<AddressRecord> {
-        let (registry, subject) = (self.clone(), subject.to_owned());
-        run_blocking(move || registry.all().filter(|one| one.is_bound_to(&subject) || one.bars(&subject)).collect())
-            .await
     }
 
     pub fn person_at(&self, address: &Address) -> PersonId {

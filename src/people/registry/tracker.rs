@@ -10,6 +10,7 @@ use lyncpin_core::people::user_profile::UserProfile;
 use lyncpin_node::actor::user_profile;
 use lyncpin_node::calls::CallFeed;
 use lyncpin_node::store::{Parts, Record, Records, part_of};
+use lyncpin_protocol::sip::transaction::fingerprint;
 use parking_lot::Mutex;
 
 use super::machine::AddressRecord;
@@ -43,6 +44,8 @@ struct RecordOutline {
     was_left: bool,
     /// The settings name its person, or a former one.
     has_names: bool,
+    /// The hashes of the accounts of single sign-on that it binds or bars.
+    subjects: Box<[u64]>,
 }
 
 /// The facts of a person's record of the phone page on which a review depends.
@@ -88,10 +91,19 @@ impl State {
         let read = |stored: &Record| {
             let record = part_of::<AddressRecord, AddressRecord>(stored).ok();
             due.add(record.as_ref().map(|record| [record.address.clone()]));
-            Some(record.map(|record| RecordOutline {
-                was_left: !record.is_first() || !record.moved.is_empty(),
-                has_names: !record.person.names_in_settings.is_empty() || !record.ended_names.is_empty(),
-                address: record.address,
+            Some(record.map(|record| {
+                RecordOutline {
+                    was_left: !record.is_first() || !record.moved.is_empty(),
+                    has_names: !record.person.names_in_settings.is_empty() || !record.ended_names.is_empty(),
+                    subjects: record
+                        .person
+                        .subject
+                        .iter()
+                        .chain(&record.barred_subjects)
+                        .map(|one| fingerprint(one.as_bytes()))
+                        .collect(),
+                    address: record.address,
+                }
             }))
         };
         for (key, former) in self.registry.refresh(records, PREFIX, read) {
@@ -185,6 +197,12 @@ impl Tracker {
         let state = self.state.lock();
         let fans = state.profiles.iter().filter(|(_, stake)| stake.favourites.iter().any(|one| users.contains(one)));
         fans.map(|(key, _)| key.clone()).collect()
+    }
+
+    /// At least the addresses whose records bind or bar this account of single sign-on.
+    pub(super) fn naming(&self, subject: &str) -> BTreeSet<Address> {
+        let subject = fingerprint(subject.as_bytes());
+        self.find(|_, outline| outline.filter(|one| one.subjects.contains(&subject)).map(|one| one.address.clone()))
     }
 
     /// At least the addresses that a person has left.
