@@ -15,6 +15,7 @@ use lyncpin_http::auth::password::{PasswordCheck, hash_of};
 use lyncpin_http::backend_slot::BackendSlot;
 use lyncpin_http::{ApiError, Failure};
 use lyncpin_node::runtime::spawn_blocking;
+use tokio::sync::Semaphore;
 
 use super::Accounts;
 use super::account_book::{Account, account_name};
@@ -24,6 +25,9 @@ use super::records::SiteAccounts;
 const PASSWORD_CHARS_MIN: usize = 12;
 const PASSWORD_BYTES_MAX: usize = 1_024;
 
+/// A hash takes a core and 19 MB, so one is made at a time.
+static HASHING: Semaphore = Semaphore::const_new(1);
+
 /// Checks a new password, and returns its hash. It runs off the thread that answers health checks,
 /// because it is slow on purpose.
 pub async fn hashed(password: String) -> Result<String, PhoneError> {
@@ -31,8 +35,12 @@ pub async fn hashed(password: String) -> Result<String, PhoneError> {
         let limits = format!("{PASSWORD_CHARS_MIN} characters, and at most {PASSWORD_BYTES_MAX} bytes");
         return Err(PhoneErrorCode::WeakPassword.refused_with(&limits));
     }
-    let hashing = spawn_blocking(move || hash_of(&password)).await;
-    hashing.ok().flatten().ok_or_else(|| ApiError::failed(Failure::NoRandomness).into())
+    let turn = HASHING.acquire().await;
+    let hashing = spawn_blocking(move || {
+        let _turn = turn;
+        hash_of(&password)
+    });
+    hashing.await.ok().flatten().ok_or_else(|| ApiError::failed(Failure::NoRandomness).into())
 }
 
 /// Returns the result of the check, with the local account that the name means, if any. `None`: the caller must ask Active

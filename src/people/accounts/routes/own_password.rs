@@ -49,11 +49,16 @@ impl OwnPassword {
         let book = SiteAccounts::of(&*slot.backend())?.load()?;
         let account = book.account(name);
         let hash = account.map(|account| account.password.clone());
-        match (slot.guesses.check_local(by, name, hash, self.old).await, account) {
-            (PasswordCheck::Granted, Some(account)) => Ok((account.clone(), hashed(self.new).await?)),
-            (PasswordCheck::LockedOut, _) => Err(locked_out().into()),
-            _ => Err(PhoneErrorCode::WrongOldPassword.refused().into()),
-        }
+        let checking = async {
+            match (slot.guesses.check_local(by, name, hash, self.old).await, account) {
+                (PasswordCheck::Granted, Some(account)) => Ok(account.clone()),
+                (PasswordCheck::LockedOut, _) => Err(ErrorResponse::from(locked_out())),
+                _ => Err(PhoneErrorCode::WrongOldPassword.refused().into()),
+            }
+        };
+        // Both take equally long. A wrong old password is the more important answer.
+        let (account, hash) = tokio::try_join!(checking, async { Ok(hashed(self.new).await) })?;
+        Ok((account, hash?))
     }
 }
 
