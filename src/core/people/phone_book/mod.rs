@@ -157,6 +157,14 @@ impl PhoneBook {
         [own, following, preceding]
     }
 
+    /// The hash of each person with a SIP address, and a key by which they are in order of names.
+    pub fn user_places(&self) -> impl Iterator<Item = (u64, (usize, usize))> {
+        self.users.iter().map(|UserRow { row, hash }| match (*row as usize).checked_sub(self.base.len()) {
+            Some(at) => (*hash, (self.patch.places[at], at)),
+            None => (*hash, (*row as usize, usize::MAX)),
+        })
+    }
+
     pub fn contact_at(&self, user: UserRow) -> Contact {
         let (table, at) = self.row_at(user);
         table.contact(at)

@@ -1,7 +1,7 @@
 //! Sessions as administrators see them: searched, sorted, and with names out of the phone book.
 
 use std::cell::LazyCell;
-use std::collections::{HashMap, HashSet};
+use std::collections::HashMap;
 use std::ops::Deref;
 
 use lyncpin_core::numbers::device::is_address;
@@ -23,6 +23,13 @@ use crate::gateway::routes::status::SessionColumn;
 
 /// Refused phones that the status names. The others are counted.
 const NAMED_MAX: usize = 3;
+
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum SessionKey {
+    /// See [`PhoneBook::user_places`].
+    InBook((usize, usize)),
+    Text(String),
+}
 
 impl NodeBackend {
     pub(super) fn refused_phones(&self) -> RefusedPhonesView {
@@ -54,14 +61,13 @@ impl NodeBackend {
         let records = &self.node.records;
         let book = self.features.users.list.phone_book_at_hand();
         let sessions = self.features.users.states.sessions(records);
-        let found = Vec::from_iter(sessions.iter().filter(|(_, session)| session.searched.contains(&like)));
-        let names = LazyCell::new(|| name_keys(&book, found.iter().map(|(_, session)| session.user).collect()));
-        let places = found.iter().map(|&(key, session)| {
+        let found = sessions.iter().filter(|(_, session)| session.searched.contains(&like));
+        let names = LazyCell::new(|| HashMap::from_iter(book.user_places()));
+        let places = found.map(|(key, session)| {
             (order.map(|order| order.place(self.session_key(key, session, order.column, &names))), &session.sip, key)
         });
         let (page, total) = first_page(places, max);
         let keys = Vec::from_iter(page.into_iter().map(|(_, _, key)| key.clone()));
-        drop(names);
         drop(sessions);
 
         let mut views = Vec::new();
@@ -86,16 +92,18 @@ impl NodeBackend {
         key: &str,
         session: &SessionSummary,
         column: SessionColumn,
-        names: &impl Deref<Target = HashMap<u64, String>>,
-    ) -> Option<String> {
+        names: &impl Deref<Target = HashMap<u64, (usize, usize)>>,
+    ) -> Option<SessionKey> {
         let SessionSummary { user, sip, device, link, calls_count, .. } = session;
-        match column {
-            SessionColumn::User => names.get(user).cloned().or_else(|| sort_key(sip.trim_start_matches("sip:"))),
+        let text = match column {
+            SessionColumn::User if let Some(place) = names.get(user) => return Some(SessionKey::InBook(*place)),
+            SessionColumn::User => sort_key(sip.trim_start_matches("sip:")),
             SessionColumn::Device => sort_key(device),
             SessionColumn::Calls => (*calls_count > 0).then(|| format!("{calls_count:06}")),
             SessionColumn::Node => sort_key(&self.node.records.node_of(self.node.records.owner_of(key)?)?),
             SessionColumn::Link => sort_key(link),
-        }
+        };
+        text.map(SessionKey::Text)
     }
 
     fn session_view(&self, loaded: &Loaded<Session>, book: &PhoneBook) -> SessionView {
@@ -117,12 +125,6 @@ impl NodeBackend {
             calls: session.calls.0.iter().map(|(id, call)| call_view(session, id, call, book)).collect(),
         }
     }
-}
-
-/// The sort keys of these users' names. One pass through the book is much faster than a search for each of many users.
-fn name_keys(book: &PhoneBook, users: HashSet<u64>) -> HashMap<u64, String> {
-    let rows = book.users_around("").into_iter().flatten().filter(|row| users.contains(&row.hash));
-    rows.filter_map(|row| Some((row.hash, sort_key(&book.contact_at(*row).person.name)?))).collect()
 }
 
 fn call_view(session: &Session, id: &str, call: &Call, book: &PhoneBook) -> CallView {
