@@ -15,8 +15,9 @@ use lyncpin_http::Done;
 use lyncpin_node::actor::link::phone_probe::{PhoneProbe, Registered};
 use lyncpin_node::actor::link::query::{query_about, request_over_link};
 use lyncpin_node::actor::record;
-use lyncpin_node::actor::watches::control::holder_of;
+use lyncpin_node::actor::watches::control::{holder_of, is_registered};
 use lyncpin_node::runtime::spawn_blocking;
+use lyncpin_node::store::part_of;
 use lyncpin_people::accounts::phone_problem::{PhoneError, PhoneErrorCode};
 use lyncpin_protocol::csta::{CallInSnapshot, LocalState, Outcome, Service};
 use serde::Deserialize;
@@ -38,7 +39,7 @@ impl PhonePage {
         let listings = join_all(licensed.iter().map(|entry| self.listing(entry))).await;
         let listings: Vec<Listing> = listings.into_iter().map(Option::unwrap_or_default).collect();
 
-        // A listing shows whether its phones are registered. The other entries need a probe.
+        // A listing shows whether its phones are registered. The other entries need a watch or a probe.
         let mut unlisted = Vec::new();
         for (entry, listing) in licensed.iter().zip(&listings) {
             if listing.0.is_empty() {
@@ -120,18 +121,24 @@ impl PhonePage {
         let user = user.to_owned();
         let wanted = appearance.clone();
         let looking = spawn_blocking(move || {
+            let (claim, number) = (wanted.station_claim(), wanted.without_phone().device);
+            // A claim begins with the device, so few records must be decoded.
+            let may_be_same = |name: &str| {
+                let device = name.strip_prefix(STATION).and_then(|rest| rest.split('/').next());
+                name == claim || device.is_some_and(|device| is_same_device(split_phone(device).0, &number))
+            };
             let mut rivals = Vec::new();
-            for session in records.load_partial::<Session, Controlled>(record::PREFIX).flatten() {
-                if !session.claims.iter().any(|claim| claim.name.starts_with(STATION)) {
+            for session in records.store().scan(record::PREFIX) {
+                if !session.claims.iter().any(|claim| may_be_same(&claim.name)) {
                     continue;
                 }
-                let other = &session.value.appearance;
+                let Ok(Controlled { appearance: other }) = part_of::<Session, Controlled>(&session) else { continue };
                 let is_same_device = other.device == wanted.device
                     && other.partition == wanted.partition
                     && other.system == wanted.system;
-                let is_same_phone = is_same_device || (!listing.0.is_empty() && listing.is_same_phone(&wanted, other));
+                let is_same_phone = is_same_device || (!listing.0.is_empty() && listing.is_same_phone(&wanted, &other));
                 if is_same_phone && Address::of(&other.sip) != Address::of(&user) {
-                    rivals.push((session.key, session.value.appearance.sip));
+                    rivals.push((session.key, other.sip));
                 }
             }
             rivals
@@ -140,13 +147,17 @@ impl PhonePage {
         looking.await.unwrap_or_default()
     }
 
-    /// Whether each phone is registered, by phone system and device id.
+    /// Whether each phone is registered, by phone system and device id. Only phones without a watch need a probe.
     async fn registered(&self, phones: Vec<Appearance>) -> BTreeMap<(Option<String>, String), bool> {
+        let mut found = BTreeMap::new();
         let mut of_systems: BTreeMap<&Option<String>, Vec<String>> = BTreeMap::new();
         for phone in &phones {
-            of_systems.entry(&phone.system).or_default().push(self.node.session_config.load().device_id(phone));
+            let device = self.node.session_config.load().device_id(phone);
+            match is_registered(&self.node, phone) {
+                Some(is_registered) => _ = found.insert((phone.system.clone(), device), is_registered),
+                None => of_systems.entry(&phone.system).or_default().push(device),
+            }
         }
-        let mut found = BTreeMap::new();
         for (system, devices) in of_systems {
             let registered = self.probe(system.as_deref(), devices).await.unwrap_or_default();
             for (device, is_registered) in registered {

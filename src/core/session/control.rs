@@ -130,6 +130,13 @@ impl Session {
         self.control.as_ref().is_some_and(|control| control.is_ready)
     }
 
+    /// Whether the phone of a watch is registered at its phone system. `None`: the watch has not read the phone yet, or does
+    /// not follow it now.
+    pub fn is_registered(&self) -> Option<bool> {
+        let is_followed = !self.has_unread_settings && !self.is_out_of_service && self.monitor_refusal.is_none();
+        (is_followed || self.is_unregistered).then_some(!self.is_unregistered)
+    }
+
     /// Whether a controlled watch offers this service, such as `makeCall`.
     pub fn offers(&self, config: &SessionConfig, leaf: &str) -> bool {
         let is_offered = |control: &Control| control.lacking.split(' ').all(|lacking| lacking != leaf);

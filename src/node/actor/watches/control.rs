@@ -211,6 +211,11 @@ pub fn holder_of(node: &Node, phone: &Appearance) -> Option<Arc<str>> {
     node.records.store().claimant(&claim)?.claims.holder(&claim).cloned()
 }
 
+/// See [`Session::is_registered`]. `None` also if the phone has no watch.
+pub fn is_registered(node: &Node, phone: &Appearance) -> Option<bool> {
+    part_of::<Session, Session>(&watch_of(node, phone)?).ok()?.is_registered()
+}
+
 fn watch_of(node: &Node, phone: &Appearance) -> Option<Record> {
     node.records.store().claimant(&phone.watch_claim())
 }
