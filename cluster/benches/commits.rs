@@ -18,6 +18,10 @@ use lyncpin_cluster::node::Node;
 use lyncpin_cluster::{Change, Claims, Command, CommitError, FencedStore, Incarnation, Reply};
 use voters::{Cluster, list, was_voter};
 
+/// As in the gateway.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 const BODY_BYTES: usize = 300;
 const WARM: Duration = Duration::from_secs(1);
 
