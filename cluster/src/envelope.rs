@@ -15,6 +15,8 @@ use serde_json::{Map, Value};
 
 /// Version of the envelope's format.
 const VERSION: u8 = 1;
+/// Most bodies are shorter. The store copies each one, so no unused room remains.
+const USUAL_BYTES: usize = 4_096;
 
 /// A body that cannot be read. The record stays unchanged, and its key is shown to the operator.
 #[derive(Debug, thiserror::Error)]
@@ -115,7 +117,8 @@ fn marks(element: &Value, keys: &[&str]) -> Marks {
 
 /// Writes a body. `Err`: the value's type cannot be represented as JSON.
 pub fn encode<T: Serialize>(kind: u8, value: &T, unknown: &Unknown) -> Result<Vec<u8>, EnvelopeError> {
-    let mut bytes = vec![VERSION, kind];
+    let mut bytes = Vec::with_capacity(USUAL_BYTES);
+    bytes.extend([VERSION, kind]);
     if unknown.is_empty() {
         serde_json::to_writer(&mut bytes, value)?;
         return Ok(bytes);

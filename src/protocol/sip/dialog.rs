@@ -21,9 +21,9 @@ impl DialogId<'_> {
         if message.headers.call_id() != Ok(self.call_id) {
             return false;
         }
-        let (Ok(from), Ok(to)) = (message.headers.from(), message.headers.to()) else { return false };
+        let (Ok(from), Ok(to)) = (message.headers.tag_of("From"), message.headers.tag_of("To")) else { return false };
         let (remote, local) = if message.method().is_some() { (from, to) } else { (to, from) };
-        local.tag().unwrap_or_default() == self.local_tag && remote.tag().unwrap_or_default() == self.remote_tag
+        local.unwrap_or_default() == self.local_tag && remote.unwrap_or_default() == self.remote_tag
     }
 
     /// Whether a request repeats or cancels the INVITE that began this dialog. Like that INVITE, it lacks our tag.

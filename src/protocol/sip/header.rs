@@ -46,15 +46,15 @@ impl Headers {
         let value = trim(&text[colon + 1..]);
         // Blanks after a value are removed. If the value is empty, they are kept.
         let text = if value.is_empty() { text } else { text.trim_end_matches([' ', '\t']) };
-        let field = self.field_of(text, name.len(), text.len() - value.len());
-        self.fields.push(field);
+        let start = self.text.len();
+        self.text.push_str(text);
+        self.fields.push(self.field_from(start, name.len(), text.len() - value.len()));
         Ok(())
     }
 
-    fn field_of(&mut self, field: &str, name_bytes: usize, value_at: usize) -> Field {
+    /// The field at the end of the text.
+    fn field_from(&self, start: usize, name_bytes: usize, value_at: usize) -> Field {
         let offset = |at: usize| u32::try_from(at).expect("headers stay under HEADERS_BYTES_MAX");
-        let start = self.text.len();
-        self.text.push_str(field);
         Field {
             start: offset(start),
             name_end: offset(start + name_bytes),
@@ -66,16 +66,20 @@ impl Headers {
     /// Makes a field of our own. Bytes that could end the line or the name are replaced, so that no value can
     /// add a header.
     fn written(&mut self, name: &str, value: &str) -> Field {
-        let name: String = name.chars().filter(|c| c.is_ascii() && is_token_byte(*c as u8)).collect();
-        let value = trim(value);
-        let mut field = format!("{name}: ");
-        let value_at = field.len();
-        if has_stray_control(value.as_bytes()) {
-            field.extend(value.chars().map(|c| if c.is_ascii_control() { ' ' } else { c }));
+        let start = self.text.len();
+        if is_token(name) {
+            self.text.push_str(name);
         } else {
-            field.push_str(value);
+            self.text.extend(name.bytes().filter(|byte| is_token_byte(*byte)).map(char::from));
         }
-        self.field_of(&field, name.len(), value_at)
+        let (name_bytes, value) = (self.text.len() - start, trim(value));
+        self.text.push_str(": ");
+        if has_stray_control(value.as_bytes()) {
+            self.text.extend(value.chars().map(|c| if c.is_ascii_control() { ' ' } else { c }));
+        } else {
+            self.text.push_str(value);
+        }
+        self.field_from(start, name_bytes, name_bytes + ": ".len())
     }
 
     /// Adds a field at the end.
@@ -105,13 +109,14 @@ impl Headers {
     /// Removes every field of this name. Returns how many there were.
     pub fn remove(&mut self, name: &str) -> usize {
         let before = self.fields.len();
-        let text = &self.text;
-        self.fields.retain(|field| !is_named(field.name(text), name));
+        let (text, name) = (&self.text, long_form(name));
+        self.fields.retain(|field| !field.has_name(text, name));
         before - self.fields.len()
     }
 
     fn position(&self, name: &str) -> Option<usize> {
-        self.fields.iter().position(|field| is_named(field.name(&self.text), name))
+        let name = long_form(name);
+        self.fields.iter().position(|field| field.has_name(&self.text, name))
     }
 
     pub(crate) fn len(&self) -> usize {
@@ -135,7 +140,8 @@ impl Headers {
 
     /// Every field of this name in order, unsplit and verbatim: for copying Via and Record-Route.
     pub fn fields<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a str> + 'a {
-        self.iter().filter(move |(found, _)| is_named(found, name)).map(|(_, value)| value)
+        let name = long_form(name);
+        self.fields.iter().filter(move |field| field.has_name(&self.text, name)).map(|field| field.value(&self.text))
     }
 
     /// All fields in order, (name as received, value).
@@ -158,7 +164,7 @@ impl Headers {
     pub(super) fn print(&self, body_bytes: usize, out: &mut Vec<u8>) {
         let mut has_length = false;
         for field in &self.fields {
-            if is_named(field.name(&self.text), "Content-Length") {
+            if field.has_name(&self.text, "Content-Length") {
                 if has_length {
                     continue;
                 }
@@ -181,6 +187,13 @@ impl Headers {
 }
 
 impl Field {
+    /// The length alone rules out most fields.
+    #[inline]
+    fn has_name(self, text: &str, long_name: &str) -> bool {
+        let bytes = (self.name_end - self.start) as usize;
+        (bytes == long_name.len() || bytes == 1) && is_named(self.name(text), long_name)
+    }
+
     fn name(self, text: &str) -> &str {
         &text[self.start as usize..self.name_end as usize]
     }
@@ -207,7 +220,7 @@ impl fmt::Debug for Headers {
 
 /// Whether a received name is this one: without case, either in its compact form.
 pub(super) fn is_named(found: &str, expected: &str) -> bool {
-    long_form(found).eq_ignore_ascii_case(long_form(expected))
+    found == expected || long_form(found).eq_ignore_ascii_case(long_form(expected))
 }
 
 /// RFC 3261 §20, RFC 3515, 3841, 3892, 4028, 4474, 6665: the compact forms of IANA's registry.

@@ -4,6 +4,9 @@ use bytes::Bytes;
 
 use super::{Headers, Malformed, Uri, parse};
 
+/// Enough for the headers of most messages that the gateway writes.
+const HEADERS_BYTES: usize = 640;
+
 /// A message. A parsed message is printed with the same bytes, except for line folding and blanks at the ends
 /// of lines.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -24,7 +27,7 @@ impl Message {
     pub fn request(method: impl Into<String>, uri: impl Into<String>) -> Self {
         Self {
             start: StartLine::Request { method: method.into(), uri: uri.into() },
-            headers: Headers::default(),
+            headers: Headers::with_capacity(HEADERS_BYTES),
             body: Bytes::new(),
         }
     }
@@ -32,7 +35,7 @@ impl Message {
     pub fn response(status: u16, reason: impl Into<String>) -> Self {
         Self {
             start: StartLine::Response { status, reason: reason.into() },
-            headers: Headers::default(),
+            headers: Headers::with_capacity(HEADERS_BYTES),
             body: Bytes::new(),
         }
     }

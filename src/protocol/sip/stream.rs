@@ -360,11 +360,8 @@ pub(super) fn content_length(head: &[u8], limits: &Limits) -> Result<usize, Stre
             declared = Some(bytes);
         } else if name.eq_ignore_ascii_case(b"Content-Type") || name.eq_ignore_ascii_case(b"c") {
             has_type = true;
-        } else if name.len() <= DISGUISE_BYTES_MAX {
-            let plain: Vec<u8> = name.iter().copied().filter(|byte| is_token_byte(*byte)).collect();
-            if is_length(&plain) {
-                return Err(StreamFault::Length);
-            }
+        } else if name.len() <= DISGUISE_BYTES_MAX && is_length_in_disguise(name) {
+            return Err(StreamFault::Length);
         }
     }
     match declared {
@@ -377,6 +374,11 @@ pub(super) fn content_length(head: &[u8], limits: &Limits) -> Result<usize, Stre
 
 fn is_length(name: &[u8]) -> bool {
     name.eq_ignore_ascii_case(b"Content-Length") || name.eq_ignore_ascii_case(b"l")
+}
+
+fn is_length_in_disguise(name: &[u8]) -> bool {
+    let plain = || name.iter().filter(|byte| is_token_byte(**byte)).map(u8::to_ascii_lowercase);
+    plain().eq(*b"content-length") || plain().eq(*b"l")
 }
 
 /// The continuation lines of a field.

@@ -29,8 +29,8 @@ pub fn own_id(message: &Message) -> Option<String> {
 
 /// Whether a response belongs to a request of ours, by branch and method (§17.1.3).
 pub fn is_response_to(response: &Message, request: &Message) -> bool {
-    branch(response) == branch(request)
-        && response.headers.cseq().is_ok_and(|cseq| Some(cseq.method.as_str()) == request.method())
+    response.headers.cseq().is_ok_and(|cseq| Some(cseq.method.as_str()) == request.method())
+        && branch(response) == branch(request)
 }
 
 /// A key that an INVITE, its CANCEL and their responses share (§9.2, §17.2.3). It is made from the top Via, which all

@@ -198,42 +198,13 @@ impl NameAddr {
     /// display name may hold letters beyond ASCII without quotes, which the grammar does not allow and servers send.
     pub fn parse(text: &str) -> Result<Self, Malformed> {
         let text = trim(text);
-        let (display, rest) = match text.strip_prefix('"') {
-            Some(quoted) => {
-                let end = closing_quote(quoted).ok_or(Malformed::NameAddr)? + 2;
-                let rest = trim(&text[end..]);
-                (&text[..end], rest.strip_prefix('<').ok_or(Malformed::NameAddr)?)
-            }
-            None => match text.find(['<', ';']).filter(|at| text.as_bytes()[*at] == b'<') {
-                Some(bracket) => (trim(&text[..bracket]), &text[bracket + 1..]),
-                None => return Self::from_addr_spec(text),
-            },
-        };
-        if !display.starts_with('"') && !display.bytes().all(is_display_byte) {
-            return Err(Malformed::NameAddr);
-        }
-        let end = rest.find('>').ok_or(Malformed::NameAddr)?;
-        let params = match trim(&rest[end + 1..]) {
-            "" => "",
-            after => valid_params(after.strip_prefix(';').ok_or(Malformed::NameAddr)?)?,
-        };
+        let [display, uri, params] = parts_of_address(text)?;
         Ok(Self {
             display: display.to_owned(),
-            uri: Uri::parse(&rest[..end])?,
+            uri: Uri::parse(uri)?,
             params: params.to_owned(),
             text: text.to_owned(),
         })
-    }
-
-    fn from_addr_spec(text: &str) -> Result<Self, Malformed> {
-        let (uri, params) = match find_outside(text, b';', false) {
-            Some(semicolon) => (trim(&text[..semicolon]), valid_params(&text[semicolon + 1..])?),
-            None => (text, ""),
-        };
-        if uri.contains(['?', ',']) {
-            return Err(Malformed::NameAddr);
-        }
-        Ok(Self { display: String::new(), uri: Uri::parse(uri)?, params: params.to_owned(), text: text.to_owned() })
     }
 
     /// A header parameter by name, without case; `Some("")` for one without a value. A quoted value keeps its quotes.
@@ -243,8 +214,44 @@ impl NameAddr {
 
     /// `None` also for an empty tag, which identifies no dialog.
     pub fn tag(&self) -> Option<&str> {
-        self.param("tag").filter(|tag| !tag.is_empty())
+        tag_in(&self.params)
     }
+}
+
+/// The display name, the URI and the parameters. The URI is not checked.
+pub(super) fn parts_of_address(text: &str) -> Result<[&str; 3], Malformed> {
+    let (display, rest) = match text.strip_prefix('"') {
+        Some(quoted) => {
+            let end = closing_quote(quoted).ok_or(Malformed::NameAddr)? + 2;
+            let rest = trim(&text[end..]);
+            (&text[..end], rest.strip_prefix('<').ok_or(Malformed::NameAddr)?)
+        }
+        None => match text.find(['<', ';']).filter(|at| text.as_bytes()[*at] == b'<') {
+            Some(bracket) => (trim(&text[..bracket]), &text[bracket + 1..]),
+            None => return parts_of_addr_spec(text),
+        },
+    };
+    if !display.starts_with('"') && !display.bytes().all(is_display_byte) {
+        return Err(Malformed::NameAddr);
+    }
+    let end = rest.find('>').ok_or(Malformed::NameAddr)?;
+    let params = match trim(&rest[end + 1..]) {
+        "" => "",
+        after => valid_params(after.strip_prefix(';').ok_or(Malformed::NameAddr)?)?,
+    };
+    Ok([display, &rest[..end], params])
+}
+
+fn parts_of_addr_spec(text: &str) -> Result<[&str; 3], Malformed> {
+    let (uri, params) = match find_outside(text, b';', false) {
+        Some(semicolon) => (trim(&text[..semicolon]), valid_params(&text[semicolon + 1..])?),
+        None => (text, ""),
+    };
+    if uri.contains(['?', ',']) { Err(Malformed::NameAddr) } else { Ok(["", uri, params]) }
+}
+
+pub(super) fn tag_in(params: &str) -> Option<&str> {
+    param(params, "tag").filter(|tag| !tag.is_empty())
 }
 
 fn valid_params(text: &str) -> Result<&str, Malformed> {

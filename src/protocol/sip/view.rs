@@ -1,7 +1,7 @@
 //! Typed access to headers (RFC 3261 §20), parsed on demand.
 
 use super::text::{are_params, is_token, number, param, trim};
-use super::uri::host_and_port;
+use super::uri::{host_and_port, parts_of_address, tag_in};
 use super::{Headers, Malformed, NameAddr};
 
 /// CSeq (RFC 3261 §20.16): at most 2^31 - 1.
@@ -59,6 +59,12 @@ impl Headers {
 
     pub fn to(&self) -> Result<NameAddr, Malformed> {
         NameAddr::parse(self.demanded("To")?).map_err(|_| Malformed::Value { name: "To" })
+    }
+
+    /// The [tag](NameAddr::tag) of `From` or `To`. It copies nothing, and leaves the URI to [`Message::check`](super::Message::check).
+    pub fn tag_of(&self, name: &'static str) -> Result<Option<&str>, Malformed> {
+        let [.., params] = parts_of_address(self.demanded(name)?).map_err(|_| Malformed::Value { name })?;
+        Ok(tag_in(params))
     }
 
     /// The first Contact; `None` if there is none. `*` is an error, because it is not an address.

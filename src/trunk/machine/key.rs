@@ -34,15 +34,14 @@ pub fn key_of(message: &Message) -> Option<Key> {
     let headers = &message.headers;
     let call_id = headers.call_id().ok()?;
     match (message.method(), our_tag(message)) {
-        (_, Some(tag)) => Some(Key::ours(call_id, &tag)),
-        (Some(_), None) => Some(Key::first(call_id, headers.from().ok()?.tag()?)),
+        (_, Some(tag)) => Some(Key::ours(call_id, tag)),
+        (Some(_), None) => Some(Key::first(call_id, headers.tag_of("From").ok()??)),
         (None, None) => None,
     }
 }
 
-fn our_tag(message: &Message) -> Option<String> {
-    let ours = if message.method().is_some() { message.headers.to() } else { message.headers.from() };
-    ours.ok()?.tag().map(str::to_owned)
+fn our_tag(message: &Message) -> Option<&str> {
+    message.headers.tag_of(if message.method().is_some() { "To" } else { "From" }).ok()?
 }
 
 /// The call that our tag in the message names: [`Call::id`].

@@ -77,7 +77,6 @@ impl Pending {
 
     /// Whether this ACK or PRACK confirms it.
     pub fn is_confirmed_by(&self, request: &Message) -> bool {
-        let tag = |message: &Message| message.headers.to().ok().and_then(|to| to.tag().map(str::to_owned));
         let Ok(sent_cseq) = self.message.headers.cseq() else { return false };
         let is_named = match request.headers.get("RAck") {
             Some(rack) => {
@@ -88,7 +87,7 @@ impl Pending {
             }
             None => self.is_final() && request.headers.cseq().is_ok_and(|cseq| cseq.number == sent_cseq.number),
         };
-        is_named && tag(&self.message) == tag(request)
+        is_named && self.message.headers.tag_of("To").ok().flatten() == request.headers.tag_of("To").ok().flatten()
     }
 
     /// Sends it again.

@@ -2,6 +2,7 @@
 //!
 //! Any bytes are accepted. A line that is not changed keeps its bytes, and so do the other parts of a multipart body.
 
+use std::borrow::Cow;
 use std::ops::Range;
 
 use bytes::Bytes;
@@ -31,7 +32,7 @@ impl Description {
     }
 
     fn read(bytes: &[u8]) -> Self {
-        Self(bytes.iter().copied().map(char::from).collect())
+        Self(as_text(bytes).into_owned())
     }
 
     pub fn to_bytes(&self) -> Bytes {
@@ -177,6 +178,11 @@ impl<'d> Stream<'d> {
     fn disabled(&self) -> String {
         format!("m={} 0 {} {}\r\n", self.media, self.profile, self.formats)
     }
+}
+
+/// One character for each byte.
+pub(super) fn as_text(bytes: &[u8]) -> Cow<'_, str> {
+    encoding_rs::mem::decode_latin1(bytes)
 }
 
 fn begins(line: &str, starts: &[&str]) -> bool {

@@ -5,12 +5,14 @@
 
 use std::collections::BTreeMap;
 use std::mem;
+use std::sync::Arc;
 
 use bytes::Bytes;
 use lyncpin_config::site::KeyRing;
 use lyncpin_protocol::sip::Message;
 use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use serde_json::value::{RawValue, to_raw_value};
 
 use super::sdp::{self, Described};
 use super::{Call, digest};
@@ -26,10 +28,9 @@ impl Call {
     /// Returns the call as it is stored. If there is no key, its secrets are left out.
     pub fn sealed(mut self, keys: &KeyRing) -> Self {
         let mut secrets = Secrets::default();
-        for (at, message) in self.messages().enumerate() {
-            if let Some(public) = without_secrets(message) {
-                secrets.messages.insert(at, mem::replace(message, StoredMessage::new(public)));
-            }
+        for (at, message) in self.messages().enumerate().filter(|(_, message)| message.0.has_secret) {
+            let public = StoredMessage::new(without_secrets(message));
+            secrets.messages.insert(at, mem::replace(message, public));
         }
         for (at, leg) in self.legs.iter_mut().enumerate().filter(|(_, leg)| leg.described.has_key()) {
             secrets.described.insert(at, mem::take(&mut leg.described));
@@ -75,32 +76,49 @@ impl Call {
     }
 }
 
-/// The message without its credentials, and without a body that may have a key. `None`: it has neither.
-fn without_secrets(message: &Message) -> Option<Message> {
-    let has_key = sdp::may_have_key(message);
-    if !has_key && digest::credentials_in(message).next().is_none() {
-        return None;
-    }
+/// The message without its credentials, and without a body that may have a key.
+fn without_secrets(message: &Message) -> Message {
     let mut public = message.clone();
     for (name, _) in digest::credentials_in(message) {
         public.headers.remove(name);
     }
-    if has_key {
+    if sdp::may_have_key(message) {
         public.headers.remove("Content-Type");
         public.body.clear();
     }
-    Some(public)
+    public
 }
 
 /// Stored as it is sent. Each character of the stored text is one byte, so a body may have any encoding.
-#[derive(Clone, Debug, PartialEq)]
-pub(super) struct StoredMessage(Message);
+///
+/// Each step of a call writes its whole record, so the message keeps what that needs.
+#[derive(Clone, Debug)]
+pub(super) struct StoredMessage(Arc<Prepared>);
+
+#[derive(Debug)]
+struct Prepared {
+    message: Message,
+    has_secret: bool,
+    json: Box<RawValue>,
+}
 
 impl StoredMessage {
     pub fn new(mut message: Message) -> Self {
         // Printing adds it. With it, the stored message equals this one.
         message.headers.set("Content-Length", message.body.len().to_string());
-        Self(message)
+        Self::of(message)
+    }
+
+    fn of(message: Message) -> Self {
+        let has_secret = sdp::may_have_key(&message) || digest::credentials_in(&message).next().is_some();
+        let json = to_raw_value(&sdp::as_text(&message.to_bytes())).expect("every text is JSON");
+        Self(Arc::new(Prepared { message, has_secret, json }))
+    }
+}
+
+impl PartialEq for StoredMessage {
+    fn eq(&self, other: &Self) -> bool {
+        **self == **other
     }
 }
 
@@ -108,14 +126,13 @@ impl std::ops::Deref for StoredMessage {
     type Target = Message;
 
     fn deref(&self) -> &Message {
-        &self.0
+        &self.0.message
     }
 }
 
 impl Serialize for StoredMessage {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let text: String = self.0.to_bytes().iter().map(|byte| char::from(*byte)).collect();
-        serializer.serialize_str(&text)
+        self.0.json.serialize(serializer)
     }
 }
 
@@ -124,6 +141,6 @@ impl<'de> Deserialize<'de> for StoredMessage {
         let text = String::deserialize(deserializer)?;
         let bytes: Result<Vec<u8>, _> = text.chars().map(u8::try_from).collect();
         let bytes = Bytes::from(bytes.map_err(D::Error::custom)?);
-        Message::parse(&bytes).map(Self).map_err(D::Error::custom)
+        Message::parse(&bytes).map(Self::of).map_err(D::Error::custom)
     }
 }
