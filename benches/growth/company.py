@@ -51,6 +51,7 @@ class Company(Gateway):
     def __init__(self, folder: Path, people: int, seed: int) -> None:
         super().__init__(folder)
         self.people, self.random, self.serial = people, Random(seed), count(1)
+        self.shared_phones = count(1)
         self.crm, self.mail = Crm(), ScriptedMail()
         self.names = [self.name() for _ in range(people)]
         self.tokens: dict[int, str] = {}

@@ -71,6 +71,7 @@ for path in PAGES_AND_LISTS.split():
 request(f"GET people/{quote(address(BEN))}/access")
 for path in ("users.csv", "contacts.csv", "contacts.xlsx", "history.csv", "backup"):
     request(f"GET {path}", is_bulk=True)
+request("GET phone/appearances of one phone", person=BEN)
 for path in ("me", "sign-on", "renewal", "appearances", "holder", "tokens", "recent", "people", "directory?search=ma"):
     request(f"GET phone/{path}", person=ANNA)
 for path in ("phone", "phone/recent", "phone/people", "phone/events?people=true", f"phone/call-back?number={BEN}"):
@@ -98,7 +99,7 @@ for words in ("ctl status", "ctl check", "ctl sessions user100017", "ctl history
 
 
 def new_user(site: Company) -> dict[str, str]:
-    phone = site.spare(1 + next(site.serial) % (SPARE_PHONES - 1))
+    phone = site.spare(1 + next(site.serial) % (SPARE_PHONES // 2))
     return {"user": f"sip:new{next(site.serial)}@contoso.com", "line": line(phone), "device": str(phone)}
 
 
@@ -128,6 +129,22 @@ def entry_rows(kind: str, new: Callable[[Company], dict[str, Any]]) -> None:
 
 entry_rows("users", new_user)
 entry_rows("contacts", new_contact)
+
+
+def user_file(site: Company) -> bytes:
+    return f"sip,line,device,name\n{','.join(new_user(site).values())},{site.name()}".encode()
+
+
+def import_rows(kind: str, file: Callable[[Company], bytes]) -> None:
+    def send(path: str) -> None:
+        row(f"POST {path} of one row")(lambda site: partial(site.ask, "POST", path, file(site)))
+
+    send(f"{kind}/import")
+    send(f"{kind}/import?dry_run=true")
+
+
+import_rows("users", user_file)
+import_rows("contacts", lambda site: site.contacts_file(1))
 
 
 @row("GET users/ID")
@@ -258,6 +275,18 @@ def choose_phone(site: Company) -> Work:
     return partial(site.page, ANNA, "PUT", "/appearance", {"line": line(other), "device": str(other)})
 
 
+@row("PUT phone/holder")
+def take_shared_phone(site: Company) -> Work:
+    phone, tokens = site.spare(SPARE_PHONES - next(site.shared_phones)), []
+    for _ in range(2):
+        site.ask("POST", "users", user := new_user(site) | {"line": line(phone), "device": str(phone)})
+        site.ask("POST", "accounts", account := new_account(site) | {"user": user["user"]})
+        tokens.append(sign_in(site, "phone/sign-in", account["name"]))
+        is_shown = partial(site.ask, "GET", "phone", None, tokens[-1], PAGE)
+        until("the page has settled", lambda view=is_shown: view()["status"] != "connecting")
+    return partial(site.ask, "PUT", "phone/holder", {}, tokens[-1], PAGE)
+
+
 @row("Lync calls, and ends")
 def dial_in_lync(site: Company) -> Work:
     def call_and_end() -> None:
@@ -341,5 +370,5 @@ NOT_TIMED = {
         GET links/L/extensions, POST links/L/call, POST links/L/caller-test, POST links/L/recording, POST acceptance,
         DELETE acceptance, POST /, POST /phone, POST sign-on, PUT sign-on, POST phone/sign-on, PUT phone/sign-on,
         DELETE people/USER/binding""",
-    "the company has no shared phone, and no person in doubt": "PUT phone/holder, POST questions",
+    "the company has no person in doubt": "POST questions",
 }
