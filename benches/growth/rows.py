@@ -147,6 +147,17 @@ import_rows("users", user_file)
 import_rows("contacts", lambda site: site.contacts_file(1))
 
 
+@row("POST contacts with a shared number, until the phone book has it")
+def add_sharer(site: Company) -> Work:
+    def add(contact: dict[str, object]) -> None:
+        site.ask("POST", "contacts", contact)
+        search = f"directory?search={quote(str(contact['name']))}"
+        until("the phone book has the contact", lambda: site.ask("GET", search)["total"], every_s=SOON_S)
+
+    add(first := new_contact(site))
+    return partial(add, first | {"name": f"{site.name()} {site.name()}"})
+
+
 @row("GET users/ID")
 def show_user(site: Company) -> Work:
     return partial(site.ask, "GET", f"users/{site.ask('GET', 'users?max=1')['users'][0]['id']}")

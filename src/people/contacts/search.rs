@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use lyncpin_core::people::phone_book::{name_key, sort_key};
+use lyncpin_core::people::phone_book::{Contact, name_key, sort_key};
 use lyncpin_core::sort_order::first_page;
 use lyncpin_node::store::kinds::MANUAL_CONTACTS;
 use lyncpin_node::store::{Parts, Record};
@@ -17,6 +17,8 @@ use crate::user_list::view::digest_of;
 
 /// Each decodes its whole record, so for more it is faster to read all.
 const CONCERNED_MAX: usize = 1_024;
+/// The last digits of a number, which it has with and without its country and area.
+const LOCAL_DIGITS: usize = 6;
 
 pub(crate) type EnteredContacts = Mutex<ContactIndex>;
 
@@ -125,6 +127,28 @@ impl ContactIndex {
         };
         let (found, total) = self.first(is_found, CONCERNED_MAX);
         (total <= CONCERNED_MAX).then_some(found)
+    }
+
+    /// At least the contacts that have a number or the mail address of one of these, whose numbers are URIs. `None`: they are
+    /// more than `max`.
+    pub(crate) fn sharing<'c>(
+        &self,
+        contacts: impl Iterator<Item = &'c Contact>,
+        max: usize,
+    ) -> Option<Vec<ListedContact>> {
+        let (mut ends, mut mails) = (BTreeSet::new(), BTreeSet::new());
+        for contact in contacts {
+            for number in &contact.numbers {
+                let digits = significant_digits(number.split(';').next().unwrap_or_default());
+                ends.insert(digits[digits.len().saturating_sub(LOCAL_DIGITS)..].to_owned());
+            }
+            mails.extend(sort_key(&contact.person.mail));
+        }
+        let is_found = |one: &Summary| {
+            ends.iter().any(|end| one.digits.contains(end)) || mails.iter().any(|mail| one.words.ends_with(mail))
+        };
+        let (found, total) = self.first(is_found, max);
+        (total <= max).then_some(found)
     }
 
     /// All contacts but these.

@@ -1,19 +1,20 @@
 //! The phone book, made from the users, the contacts and the names at phone systems when it is needed.
 
 mod former_names;
+mod patching;
 pub(crate) mod phone_names;
 pub mod phone_states;
 pub(crate) mod routes;
 pub mod view;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
 use lyncpin_core::numbers::dial_plan::DialPlan;
 use lyncpin_core::people::phone_book::{Contact, NamesOfUsers, PhoneBook, contact_uri};
-use lyncpin_core::people::user_index::{USERS_MAX, UserIndex, device_hashes};
+use lyncpin_core::people::user_index::{USERS_MAX, UserIndex};
 use lyncpin_core::people::user_list::ListedUser;
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::spawn_blocking;
@@ -28,7 +29,6 @@ use tokio::time::{Instant, sleep, sleep_until, timeout};
 use self::former_names::FormerNames;
 use crate::contacts::translated;
 use crate::user_list::builder::{Basis, log_unreadable};
-use crate::user_list::index::user_in;
 use crate::user_list::records::{CONTACTS, CONTACTS_FILE, bucket_of};
 use crate::user_list::{InUse, UserList, UserRefused};
 
@@ -41,8 +41,6 @@ const SETTLED_AFTER: Duration = Duration::from_millis(300);
 const SETTLING_MAX: Duration = Duration::from_secs(10);
 /// A phone book with more people takes seconds to make. Only the first request waits for that.
 const LARGE: usize = 20_000;
-/// If more records of entered contacts have changed, the book is made again.
-const PATCHED_RECORDS_MAX: usize = 32;
 
 #[derive(Default)]
 pub(super) struct BookSlot {
@@ -66,35 +64,9 @@ struct Made {
     former_names: FormerNames,
 }
 
-/// The entries that a change removes, and those that it adds.
-type Difference = [Vec<Contact>; 2];
-
-/// The records of `one` that `other` lacks, or has with another body. Both are in order of keys.
-fn differing<'r>(one: &'r [Record], other: &'r [Record]) -> impl Iterator<Item = &'r Record> {
-    one.iter().filter(|record| {
-        !other.binary_search_by_key(&&record.key, |same| &same.key).is_ok_and(|at| other[at].body == record.body)
-    })
-}
-
 /// An unreadable record costs its own contacts only.
 pub(super) fn contacts_in(record: &Record) -> Vec<ListedContact> {
     part_of::<ContactBucket, ContactBucket>(record).inspect_err(log_unreadable).unwrap_or_default().contacts
-}
-
-/// `None`: many have changed.
-fn changed_contacts(before: &[Record], now: &[Record], plan: &DialPlan) -> Option<Difference> {
-    if before == now {
-        return Some(Difference::default());
-    }
-    let [before, now] = [Vec::from_iter(differing(before, now)), Vec::from_iter(differing(now, before))];
-    if before.len() + now.len() > PATCHED_RECORDS_MAX {
-        return None;
-    }
-    let [before, now] = [before, now].map(|records| Vec::from_iter(records.into_iter().flat_map(contacts_in)));
-    Some([(&before, &now), (&now, &before)].map(|(one, other)| {
-        let only = one.iter().filter(|listed| !other.contains(listed));
-        only.map(|listed| translated(listed.contact.clone(), plan)).collect()
-    }))
 }
 
 fn contact_of_user(mut user: ListedUser, names: &NamesOfUsers, plan: &DialPlan) -> Contact {
@@ -115,7 +87,7 @@ impl UserList {
     }
 
     /// Patches the book if only a few users or entered contacts have changed. `None`: it must read every record, and may not.
-    fn make_phone_book(&self, may_read_all: bool) -> Option<Arc<PhoneBook>> {
+    pub(crate) fn make_phone_book(&self, may_read_all: bool) -> Option<Arc<PhoneBook>> {
         let _one = self.book.making.lock();
         let (in_use, store) = (self.in_use(), self.records().store());
         let from_sources = Contents::of(&[store.scan(CONTACTS), store.scan(CONTACTS_FILE)].concat());
@@ -147,49 +119,6 @@ impl UserList {
         let manual = entered.iter().flat_map(contacts_in).map(|listed| translated(listed.contact, plan));
         let others = manual.chain(self.contacts(CONTACTS_FILE)).chain(phones).chain(self.contacts(CONTACTS));
         PhoneBook::new(users.chain(others))
-    }
-
-    /// `None`: the book must be made again.
-    fn patched_book(
-        &self,
-        made: &Made,
-        in_use: &InUse,
-        entered: &[Record],
-        plan: &DialPlan,
-    ) -> Option<(Arc<PhoneBook>, FormerNames)> {
-        let [mut removed, mut added] = self.changed_users(made, in_use, plan)?;
-        let [former_contacts, contacts] = changed_contacts(&made.entered, entered, plan)?;
-        removed.extend(former_contacts);
-        added.extend(contacts);
-        if removed == added {
-            return Some((made.book.clone(), made.former_names.clone()));
-        }
-        let book = made.book.patched(&removed, &added)?;
-        let users = BTreeSet::from_iter(removed.into_iter().map(|contact| contact.sip));
-        let former_names = made.former_names.after(users.into_iter(), [&made.book, &book], now_ms());
-        Some((Arc::new(book), former_names))
-    }
-
-    /// The entries of the changed users, and those of their named phones. `None`: other people may be concerned.
-    fn changed_users(&self, made: &Made, in_use: &InUse, plan: &DialPlan) -> Option<Difference> {
-        if made.users == in_use.basis {
-            return Some(Difference::default());
-        }
-        let sides = [(&made.users, made.user_index.as_ref()?), (&in_use.basis, &in_use.user_index)];
-        let mut index = self.index();
-        let users: BTreeSet<u64> = index.changed_rows(made.users.revision)?.map(user_in).collect();
-        let entries = sides.iter().flat_map(|(_, list)| users.iter().flat_map(|user| list.entries_of(*user)));
-        let phones = self.phone_names.only(&entries.flat_map(|(_, entry)| device_hashes(&entry)).collect());
-
-        let [before, now] = sides.map(|(basis, list)| {
-            if !basis.mask.is_empty() || !phones.users(list).is_subset(&users) {
-                return None;
-            }
-            let (names, others) = phones.users_and_others(list);
-            let rows = index.former_rows_of(&users, basis.revision)?.into_iter();
-            Some(rows.map(|row| contact_of_user(row.user, &names, plan)).chain(others).collect())
-        });
-        Some([before?, now?])
     }
 
     /// Keeps it current, so that callers have names. That takes a tenth of the time at most. A patch does not wait for the

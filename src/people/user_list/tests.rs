@@ -8,12 +8,14 @@ use lyncpin_config::Config;
 use lyncpin_core::people::phone_book::{Contact, NamedPhone};
 use lyncpin_core::people::user_index::{Appearance, AppearanceRef};
 use lyncpin_core::people::user_list::{ListedUser, People, Person, Source};
+use lyncpin_node::store::kinds::MANUAL_CONTACTS;
 use lyncpin_node::store::site::Edit;
 use lyncpin_node::store::{MemoryStore, Records};
 
-use super::records::head_key;
+use super::records::{bucket_of, head_key};
 use super::*;
 use crate::files::{FileUsers, UserIndex};
+use crate::phone_book::{ContactBucket, ListedContact};
 
 fn appearance(user: &str, device: &str) -> Appearance {
     Appearance::new(format!("sip:{user}@contoso.com"), format!("tel:+1425555{device};ext={device}"), device)
@@ -443,4 +445,31 @@ async fn phones_that_only_the_phone_system_names_are_in_the_company_directory() 
     assert_eq!(names(&a), ["Alice Ager", "Reception", "Workshop"]);
     a.name_phones("pbx", None, vec![phone("5103", "Reception")], true);
     assert_eq!(names(&a), ["", "Reception"], "alice has no name of her own");
+}
+
+#[tokio::test]
+async fn people_who_share_a_number_need_no_new_phone_book() {
+    let list = node(&MemoryStore::new(), "a", &[], 1).await;
+    let add_user = async |name: &str| {
+        let person = Person { name: name.into(), ..Person::default() };
+        list.save(ListedUser { person, ..user(name, "5101") }, 0).await.unwrap();
+        list.rebuild().await;
+    };
+    let add_contact = async |name: &str, numbers: &[&str]| {
+        let person = Person { name: name.into(), ..Person::default() };
+        let contact =
+            Contact { person, numbers: numbers.iter().map(|one| (*one).into()).collect(), ..Contact::default() };
+        let bucket = ContactBucket { contacts: vec![ListedContact { id: name.into(), contact, uid: String::new() }] };
+        list.records().commit(&bucket_of(MANUAL_CONTACTS, name), 0, Default::default(), &bucket).await.unwrap();
+    };
+    add_user("anna").await;
+    add_contact("Ute", &["+49 30 555011", "+49 30 555022"]).await;
+    add_contact("Eva", &["+49 30 555022"]).await;
+    list.phone_book();
+
+    add_user("bert").await;
+    add_contact("Udo", &["+4930555011"]).await;
+    let book = list.make_phone_book(false).expect("it is patched");
+    let names = ["tel:+4930555011", "tel:+4930555022", "tel:+14255555101;ext=5101"].map(|number| book.name_of(number));
+    assert_eq!((names, book.len()), ([Some("Udo / Ute"), Some("Eva / Ute"), None], 5));
 }

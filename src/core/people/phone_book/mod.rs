@@ -18,6 +18,7 @@ use serde::{Deserialize, Serialize};
 pub use self::merge::{Namesakes, name_key};
 use self::merge::{address_key, number_key};
 use self::patch::Patch;
+pub use self::patch::sharers_of;
 pub use self::phones::{NamedPhone, NamesOfUsers, find_users};
 pub use self::search::Search;
 use self::search::{Spelling, fold};
@@ -137,7 +138,9 @@ impl PhoneBook {
     /// `None`: it is unknown, or several colleagues have it.
     pub fn name_of(&self, number_or_address: &str) -> Option<&str> {
         let key = number_key(number_or_address).or_else(|| address_key(number_or_address))?;
-        if let Some(name) = self.base.shared_name(hash_of(&key)) {
+        let hash = hash_of(&key);
+        let in_base = self.base.shared_name(hash).filter(|_| !self.patch.hides(hash));
+        if let Some(name) = in_base.or_else(|| self.patch.table.shared_name(hash)) {
             return Some(name);
         }
         self.row_of(&key).map(|(table, at)| table.name(at)).filter(|name| !name.is_empty())

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::merge::{address_key, number_key};
+use super::merge::address_key;
 use super::table::{Table, links, order_of};
 use super::{Contact, PhoneBook, UserRow, hash_of};
 
@@ -21,25 +21,55 @@ pub(super) struct Patch {
     pub places: Vec<usize>,
 }
 
+impl Patch {
+    /// Whether the entries of the base with this number or address are removed.
+    pub fn hides(&self, key: u64) -> bool {
+        self.hidden_links.contains_key(&key)
+    }
+}
+
+/// The positions of those `others` that share a number or an address with a changed entry, directly or through further ones.
+pub fn sharers_of<'c>(changed: impl Iterator<Item = &'c Contact>, others: &[Contact]) -> BTreeSet<usize> {
+    let others = Vec::from_iter(others.iter().map(own_links));
+    let mut known = BTreeSet::from_iter(changed.flat_map(own_links));
+    let mut found = BTreeSet::new();
+    while let Some(at) = (0..others.len()).find(|at| !found.contains(at) && !others[*at].is_disjoint(&known)) {
+        known.extend(&others[at]);
+        found.insert(at);
+    }
+    found
+}
+
+/// Without the main number before a colleague's extension.
+fn own_links(contact: &Contact) -> BTreeSet<u64> {
+    links(contact).into_iter().filter(|(_, is_main_number)| !is_main_number).map(|(link, _)| link).collect()
+}
+
 impl PhoneBook {
-    /// This book after some entries have changed. A user who changes has all entries on both sides. `None`: make a new
-    /// book, because too many have changed, or one of them shares a number or an address with another person.
+    /// This book after some entries have changed. Both sides also have all entries that share a number or an address with a
+    /// changed one, in the order of their sources. `None`: make a new book, because they are many, or one is missing.
     pub fn patched(&self, removed: &[Contact], added: &[Contact]) -> Option<Self> {
         let Patch { hidden, hidden_links, added: contacts, .. } = &self.patch;
         if hidden.len() + contacts.len() + removed.len() + added.len() > PATCH_MAX || !self.are_apart(removed, added) {
             return None;
         }
         let (mut hidden, mut hidden_links, mut contacts) = (hidden.clone(), hidden_links.clone(), contacts.clone());
+        let mut of_base = Vec::new();
         for contact in removed {
-            if let Some(at) = contacts.iter().position(|other| other == contact) {
-                contacts.remove(at);
-                continue;
+            match contacts.iter().position(|other| other == contact) {
+                Some(at) => _ = contacts.remove(at),
+                None => of_base.push(contact.clone()),
             }
-            let key = address_key(&contact.sip).or_else(|| number_key(contact.numbers.first()?))?;
-            hidden.insert(self.base.row_of(hash_of(&key))?);
-            for (link, _) in links(contact) {
-                *hidden_links.entry(link).or_default() += 1;
-            }
+        }
+        for (link, _) in of_base.iter().flat_map(links) {
+            *hidden_links.entry(link).or_default() += 1;
+        }
+        let former = Table::new(of_base);
+        for person in (0..former.len()).map(|row| former.contact(row)) {
+            hidden.insert(match address_key(&person.sip) {
+                Some(address) => self.base.row_of(hash_of(&address))?,
+                None => self.base.rows_equal_to(&person).find(|row| !hidden.contains(row))?,
+            });
         }
         contacts.extend_from_slice(added);
 
@@ -63,17 +93,6 @@ impl PhoneBook {
             (Some(1..), Some(_)) => is_main_number,
             _ => false,
         };
-
-        let mut holders = BTreeMap::new();
-        for (at, contact) in added.iter().enumerate() {
-            let person = address_key(&contact.sip).ok_or(at);
-            for (link, is_main_number) in links(contact) {
-                let is_shared = *holders.entry(link).or_insert_with(|| person.clone()) != person && !is_main_number;
-                if is_shared || holders.contains_key(&!link) {
-                    return false;
-                }
-            }
-        }
         removed.iter().chain(added).flat_map(links).all(is_apart)
     }
 

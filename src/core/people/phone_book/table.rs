@@ -122,6 +122,13 @@ impl Table {
         rows.start
     }
 
+    pub fn rows_equal_to(&self, contact: &Contact) -> impl Iterator<Item = usize> {
+        let order = order_of(contact);
+        let before = (0..self.place_of(contact)).rev().map(|row| (row, self.contact(row)));
+        let namesakes = before.take_while(move |(_, other)| order_of(other) == order);
+        namesakes.filter(move |(_, other)| other == contact).map(|(row, _)| row)
+    }
+
     pub fn name(&self, row: usize) -> &str {
         self.people.fields(row).next().unwrap_or_default()
     }

@@ -1,4 +1,4 @@
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::slice::from_ref;
 
 use proptest::prelude::*;
@@ -225,11 +225,15 @@ fn a_number_of_several_contacts_names_their_company_and_an_extension_hides_no_co
 }
 
 #[test]
-fn only_a_contact_that_shares_nothing_is_patched_in() {
+fn a_contact_is_patched_in_only_together_with_those_that_share_its_number() {
     let (ute, udo) = (contact("Ute", "", &["tel:+4930111"]), contact("Udo", "", &["tel:+4930111"]));
     let with_ute = book().patched(&[], from_ref(&ute)).unwrap();
     assert_eq!(with_ute.name_of("tel:+4930111"), Some("Ute"));
     assert!(with_ute.patched(&[], from_ref(&udo)).is_none());
+    let both = [ute.clone(), udo.clone()];
+    assert_eq!(with_ute.patched(from_ref(&ute), &both).unwrap().name_of("tel:+4930111"), Some("Office"));
+    let without_udo = PhoneBook::new(both.clone()).patched(&both, from_ref(&ute)).unwrap();
+    assert_eq!((without_udo.name_of("tel:+4930111"), without_udo.len()), (Some("Ute"), 1));
     assert_eq!(with_ute.patched(&[ute], &[udo]).unwrap().name_of("tel:+4930111"), Some("Udo"));
     assert!(book().patched(&[], &[contact("A. Beck", "anna@contoso.com", &["tel:+4930222"])]).is_none());
 }
@@ -244,7 +248,7 @@ fn a_colleague_behind_the_main_number_is_patched_in() {
 
 proptest! {
     /// Each step adds, replaces or removes one of eight people. Half of them are users, with one or two lines. Their numbers
-    /// and addresses may collide.
+    /// and addresses may collide, and a contact may be a user's other entry. Most steps also bring the sharers.
     #[test]
     fn a_patched_book_answers_as_a_new_one(steps in prop::collection::vec((0..8_u8, 0..24_usize, 0..30_usize), 1..40)) {
         let number = |n: usize| format!("tel:+4930555{}{}", n / 4, ["", ";ext=7", ";ext=8", ";ext=9"][n % 4]);
@@ -256,7 +260,8 @@ proptest! {
         let mut book = made(&stored);
         for (id, nth, other) in steps {
             let mail = if other < 4 { format!("{other}@example.com") } else { String::new() };
-            let name = format!("{} {id}", char::from(b'A' + id));
+            let named_as = if id < 2 && other % 3 == 0 { id + 4 } else { id };
+            let name = format!("{} {named_as}", char::from(b'A' + named_as));
             let line = |nth: usize| user(&name, &format!("u{id}"), &number(nth), &nth.to_string());
             let added = match (id, nth, other) {
                 (_, 20.., _) => Vec::new(),
@@ -264,7 +269,14 @@ proptest! {
                 (.., ..10) => vec![line(nth), line(other)],
                 _ => vec![line(nth)],
             };
+            let before = stored.clone();
             let removed = stored.insert(id, added.clone()).unwrap_or_default();
+            let (ids, entries): (Vec<u8>, Vec<Contact>) =
+                stored.iter().flat_map(|(id, entries)| entries.iter().map(|one| (*id, one.clone()))).unzip();
+            let sharers = sharers_of(removed.iter().chain(&added), &entries).into_iter().filter(|_| other % 5 > 0);
+            let group = BTreeSet::from_iter(sharers.map(|at| ids[at]).chain([id]));
+            let [removed, added] =
+                [&before, &stored].map(|all| Vec::from_iter(group.iter().filter_map(|id| all.get(id)).flatten().cloned()));
             book = book.patched(&removed, &added).unwrap_or_else(|| made(&stored));
 
             let new = made(&stored);
