@@ -288,13 +288,17 @@ def choose_phone(site: Company) -> Work:
 
 @row("PUT phone/holder")
 def take_shared_phone(site: Company) -> Work:
-    phone, tokens = site.spare(SPARE_PHONES - next(site.shared_phones)), []
+    phone = site.spare(SPARE_PHONES - next(site.shared_phones))
+    tokens: list[str] = []
+
+    def has_settled() -> bool:
+        return bool(site.ask("GET", "phone", None, tokens[-1], PAGE)["status"] != "connecting")
+
     for _ in range(2):
         site.ask("POST", "users", user := new_user(site) | {"line": line(phone), "device": str(phone)})
         site.ask("POST", "accounts", account := new_account(site) | {"user": user["user"]})
         tokens.append(sign_in(site, "phone/sign-in", account["name"]))
-        is_shown = partial(site.ask, "GET", "phone", None, tokens[-1], PAGE)
-        until("the page has settled", lambda view=is_shown: view()["status"] != "connecting")
+        until("the page has settled", has_settled)
     return partial(site.ask, "PUT", "phone/holder", {}, tokens[-1], PAGE)
 
 
