@@ -398,6 +398,9 @@ def write_compose_files(site: Site) -> Path:
     )
     phone_certificate(certs)
     phone_cfg = (DEPLOY / "haproxy/phone.cfg").read_text()
+    if "LYNCPIN_PREVIOUS" in os.environ:
+        # That release refuses the header, so the changelog adds it only after the upgrade.
+        phone_cfg = phone_cfg.replace("default-server send-proxy-v2", "default-server")
     services = yaml.safe_load(manifest)["services"]
     address_of = {name: service["networks"]["pair"]["ipv4_address"] for name, service in services.items()}
     balancer = address_of["haproxy"]
