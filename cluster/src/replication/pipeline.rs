@@ -116,12 +116,11 @@ impl<'a, C: NetStreamAppend<Types>> Pipeline<'a, C> {
                 self.send(request);
                 continue;
             };
-            let (log, is_free) = (self.route.log.as_ref().filter(|_| self.has_room()), self.awaits_no_entry());
+            let log = self.route.log.as_ref().filter(|_| self.has_room());
             let requests = &mut self.requests;
             let further = async move {
                 // Asked earlier, openraft would return a request without entries for each commit.
                 match log {
-                    _ if is_free => {}
                     Some(log) => log.synced_beyond(newest.map(|id| id.index())).await,
                     None => pending().await,
                 }
@@ -158,14 +157,6 @@ impl<'a, C: NetStreamAppend<Types>> Pipeline<'a, C> {
                 return Some(request);
             }
         }
-    }
-
-    /// Whether the only open request brings a data node just the commit index. The next entry need not wait for that answer.
-    fn awaits_no_entry(&self) -> bool {
-        self.route.role == Role::Data
-            && !self.idle_lanes.is_empty()
-            && self.unanswered.len() == 1
-            && self.unanswered[0].entries == 0
     }
 
     fn has_room(&self) -> bool {
@@ -289,12 +280,6 @@ mod tests {
         assert_eq!(reported(80, [1..2, 2..3, 3..4], lane()).await, [(80, Some(1)), (80, Some(2)), (80, Some(3))]);
         assert_eq!(reported(1, [1..2, 2..3, 3..4], lane()).await, [(80, Some(1)), (160, Some(2)), (240, Some(3))]);
         assert_eq!(reported(80, [1..2, 2..50, 50..51], lane()).await, [(80, Some(1)), (80, Some(49)), (160, Some(50))]);
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn entries_do_not_wait_for_the_answer_to_a_commit_index() {
-        let outcomes = reported(1, [2..2, 2..3, 3..4], Lane(|_| (80, Success))).await;
-        assert_eq!(outcomes, [(80, Some(1)), (80, Some(2)), (160, Some(3))]);
     }
 
     #[tokio::test(start_paused = true)]
