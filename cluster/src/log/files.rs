@@ -44,8 +44,16 @@ pub struct FileDisk {
     folder: PathBuf,
     /// Begins every checksum, so that no batch of another store fits.
     seed: u32,
-    sync: Sync,
+    syncs: Syncs,
     state: Mutex<State>,
+}
+
+/// They are apart so that no sync must ask for a file's type. After that call, Linux gives the next write a new time stamp,
+/// and the sync takes half as long again (measured).
+pub struct Syncs {
+    pub file: Sync,
+    /// After files were created or removed.
+    pub folder: Sync,
 }
 
 struct State {
@@ -74,11 +82,6 @@ struct Location {
     length: usize,
 }
 
-/// fsync for a folder, because fdatasync does not store new names; otherwise fdatasync.
-fn sync(file: &File) -> io::Result<()> {
-    if file.metadata()?.is_dir() { file.sync_all() } else { file.sync_data() }
-}
-
 /// The files in a folder, by the number of their first batch.
 fn files_in(folder: &Path) -> io::Result<BTreeSet<u64>> {
     let mut found = BTreeSet::new();
@@ -104,11 +107,12 @@ impl FileDisk {
 
     /// `store_id`: of the store that the files belong to.
     pub fn open(folder: &Path, store_id: &str) -> Result<Self, OpenError> {
-        Self::open_with(folder, store_id, Box::new(sync))
+        // fdatasync does not store new names.
+        Self::open_with(folder, store_id, Syncs { file: Box::new(File::sync_data), folder: Box::new(File::sync_all) })
     }
 
-    /// With another sync function, for tests. It also receives the folder, after files were created or removed.
-    pub fn open_with(folder: &Path, store_id: &str, sync: Sync) -> Result<Self, OpenError> {
+    /// With other sync functions, for tests.
+    pub fn open_with(folder: &Path, store_id: &str, syncs: Syncs) -> Result<Self, OpenError> {
         let seed = crc32fast::hash(store_id.as_bytes());
         let mut state = State { next: 1, files: BTreeMap::new(), places: BTreeMap::new() };
         let missing = |number: u64| OpenError::Damaged(format!("batch {number} of the log is damaged or missing"));
@@ -127,10 +131,10 @@ impl FileDisk {
         // does not write the same bytes by itself again.
         if let Some((_, last)) = state.files.last_key_value() {
             last.file.write_all_at(&last_batch, last.end - last_batch.len() as u64)?;
-            sync(&last.file)?;
-            sync(&File::open(folder)?)?;
+            (syncs.file)(&last.file)?;
+            (syncs.folder)(&File::open(folder)?)?;
         }
-        Ok(Self { folder: folder.to_owned(), seed, sync, state: Mutex::new(state) })
+        Ok(Self { folder: folder.to_owned(), seed, syncs, state: Mutex::new(state) })
     }
 
     /// Writes one batch, with the guarantees of [`Disk::commit`].
@@ -169,11 +173,11 @@ impl FileDisk {
     }
 
     fn sync(&self, file: &File) -> io::Result<()> {
-        if mutant(Mutant::NoFsync) { Ok(()) } else { (self.sync)(file) }
+        if mutant(Mutant::NoFsync) { Ok(()) } else { (self.syncs.file)(file) }
     }
 
     fn sync_folder(&self) -> io::Result<()> {
-        self.sync(&File::open(&self.folder)?)
+        if mutant(Mutant::NoFsync) { Ok(()) } else { (self.syncs.folder)(&File::open(&self.folder)?) }
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {

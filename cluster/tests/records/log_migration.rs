@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use lyncpin_cluster::log::disk::{Disk, Write};
-use lyncpin_cluster::log::files::FileDisk;
+use lyncpin_cluster::log::files::{FileDisk, Syncs};
 use lyncpin_cluster::log::identity::Identity;
 use lyncpin_cluster::log::migration::{self, FILES_SINCE};
 use lyncpin_cluster::log::sled::{SledDisk, Sync};
@@ -104,7 +104,8 @@ async fn a_move_that_was_interrupted_at_any_step_is_finished_by_the_next_start()
         let (platter, left) = (Platter::under(&records), Arc::new(AtomicUsize::new(steps)));
         let sled = SledDisk::open_with(&records, until_killed(&platter, &left)).unwrap();
         platter.keep_all();
-        let files = FileDisk::open_with(&records, &identity.store_id, until_killed(&platter, &left)).unwrap();
+        let syncs = Syncs { file: until_killed(&platter, &left), folder: until_killed(&platter, &left) };
+        let files = FileDisk::open_with(&records, &identity.store_id, syncs).unwrap();
         // In this order at a start.
         let copied = migration::copy(&sled, &files).and_then(|()| migration::switch(&sled));
         let is_done = copied.is_ok() && migration::clean(&sled).is_ok();

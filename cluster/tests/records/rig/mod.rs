@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use lyncpin_cluster::log::disk::{Disk, StoreDisk};
-use lyncpin_cluster::log::files::FileDisk;
+use lyncpin_cluster::log::files::{FileDisk, Syncs};
 use lyncpin_cluster::log::identity::Identity;
 use lyncpin_cluster::log::sled::{SledDisk, Sync};
 use lyncpin_cluster::log::{Log, OpenError, store_folder};
@@ -71,7 +71,8 @@ pub fn disk_in(folder: &Path, is_log_in_files: bool, sync: impl Fn() -> Sync) ->
     if !is_log_in_files {
         return Ok(Arc::new(sled));
     }
-    Ok(Arc::new(StoreDisk::new(Arc::new(sled), FileDisk::open_with(folder, "a store", sync())?)))
+    let files = FileDisk::open_with(folder, "a store", Syncs { file: sync(), folder: sync() })?;
+    Ok(Arc::new(StoreDisk::new(Arc::new(sled), files)))
 }
 
 pub async fn entries(log: &Log) -> Vec<Entry> {
