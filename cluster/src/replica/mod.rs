@@ -13,6 +13,7 @@ use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
+use openraft::ServerState;
 use openraft::async_runtime::WatchReceiver;
 use openraft::errors::{LinearizableReadError, RaftError};
 use openraft::network::{NetSnapshot, RaftNetworkFactory};
@@ -197,8 +198,9 @@ impl Replica {
     /// Resolves with the reason when consensus has stopped, by itself or by [`Replica::stop`]. From then on no
     /// request is answered, although the process still runs.
     pub(crate) async fn ended(&self) -> String {
-        let mut metrics = self.0.raft.metrics();
-        while metrics.borrow_watched().running_state.is_ok() && metrics.changed().await.is_ok() {}
+        // Not `metrics`, which change several times in each commit.
+        let mut states = self.0.raft.server_metrics();
+        while states.borrow_watched().state != ServerState::Shutdown && states.changed().await.is_ok() {}
         match self.0.raft.is_initialized().await {
             Err(error) => format!("consensus has ended: {error}"),
             Ok(_) => "consensus has ended".to_owned(),
