@@ -22,7 +22,7 @@ use crate::PhonePage;
 
 /// The longest wait until the former person has released the phone.
 const RELEASE_TIMEOUT: Duration = Duration::from_secs(5);
-const RELEASE_POLL: Duration = Duration::from_millis(50);
+const RELEASE_POLL: Duration = Duration::from_millis(10);
 
 /// The other people who use the phone of this entry, each with their record.
 fn colleagues<'p>(page: &'p PhonePage, phone: &Appearance) -> impl Iterator<Item = (UserProfile, String)> + use<'p> {

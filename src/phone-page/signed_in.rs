@@ -109,7 +109,7 @@ impl PhonePage {
             let known = self.node.watches.lock().users();
             stored.chain(known).collect()
         });
-        let mut new_shifts = Vec::new();
+        let (mut new_shifts, mut has_changed) = (Vec::new(), false);
         for key in keys {
             let user = format!("sip:{}", key.trim_start_matches(PREFIX));
             let record = self.record(&user);
@@ -117,9 +117,12 @@ impl PhonePage {
             let phone = self.is_signed_in(&user, &record).then(|| self.own_phone(&user).ok()).flatten();
             new_shifts.extend(phone.clone().filter(|phone| shared_phone::lacks_shift(self, phone)));
             let signed_in = phone.map(|phone| SignedIn { phone, shift: record.shift });
-            self.node.watches.lock().set_signed_in(&key, signed_in, self.node.clock.now());
+            has_changed |= self.node.watches.lock().set_signed_in(&key, signed_in, self.node.clock.now());
         }
         self.node.watches.lock().confirm_users();
+        if has_changed {
+            self.node.watches_are_due.notify_one();
+        }
         new_shifts
     }
 

@@ -25,6 +25,7 @@ use lyncpin_core::session::effect::NextHop;
 use lyncpin_cti::centre::CentreBoard;
 use lyncpin_protocol::id::SessionId;
 use parking_lot::Mutex;
+use tokio::sync::Notify;
 
 use self::call_service::{CallService, Family};
 use self::flows::{FarFlows, FlowOptions, Flows};
@@ -98,6 +99,8 @@ pub struct Node {
     pub takeovers: Takeovers,
     /// The phone page enters who is signed in, and the scheduler everything else.
     pub watches: Mutex<Watches>,
+    /// Begins the scheduler's next round at once, because a person waits for a phone.
+    pub watches_are_due: Notify,
     pub history: History,
     pub name_of: NameOf,
     /// The contact centres' reports about people.
@@ -146,6 +149,7 @@ impl Node {
             last_takeover: LastTakeover::default(),
             takeovers: Takeovers::default(),
             watches: Mutex::default(),
+            watches_are_due: Notify::new(),
             history: History::open(&config.history, None),
             name_of: Arc::new(|_| String::new()),
             centre: Arc::default(),

@@ -75,11 +75,12 @@ impl Watches {
         self.followed.len()
     }
 
-    /// `user`: the key of the user's record. `None`: the user is not signed in, or has no phone.
-    pub fn set_signed_in(&mut self, user: &str, signed_in: Option<SignedIn>, now: Timestamp) {
+    /// `user`: the key of the user's record. `None`: the user is not signed in, or has no phone. Returns whether
+    /// that is a change.
+    pub fn set_signed_in(&mut self, user: &str, signed_in: Option<SignedIn>, now: Timestamp) -> bool {
         let former = self.phone_of_user.get(user).map(|phone| (*phone, user.to_owned()));
         if former.as_ref().and_then(|former| self.signed_in.get(former)) == signed_in.as_ref() {
-            return;
+            return false;
         }
         if let Some(former) = former {
             self.signed_in.remove(&former);
@@ -92,6 +93,7 @@ impl Watches {
             self.phone_of_user.insert(user.to_owned(), phone);
             self.unsettled.entry(phone).or_insert(now);
         }
+        true
     }
 
     /// The keys of all users who are signed in.

@@ -124,6 +124,7 @@ impl WatchScheduler {
                     }
                     rounds.reset();
                 }
+                () = scheduler.node.watches_are_due.notified() => rounds.reset_immediately(),
                 changed = changes.next() => match changed {
                     Some(Changed::Put(key) | Changed::Deleted(key)) => scheduler.read(&key),
                     Some(Changed::All) => scheduler = scheduler.run_blocking(Self::read_sessions).await,
