@@ -8,6 +8,7 @@ use std::mem;
 use std::sync::Arc;
 
 use lyncpin_config::Diagnostic;
+use lyncpin_core::numbers::dial_plan::DialPlan;
 use lyncpin_core::numbers::tel::Tel;
 use lyncpin_core::people::person_id::Address;
 use lyncpin_core::people::user_index::user_hash;
@@ -20,7 +21,8 @@ use super::identities::{Identities, Sides};
 use super::present_list::PresentList;
 use super::{blocked_after, keep_blocked, keep_out};
 use crate::files::{
-    Absent, Appearance, CUT_OFF, ImportRules, ImportedRow, Loss, USERS_LOST, import_rows, is_generated, word_for_phone,
+    Absent, Appearance, CUT_OFF, ImportRules, ImportedRow, Loss, USERS_LOST, complete_line, import_rows, is_generated,
+    word_for_phone,
 };
 use crate::identity::{Answer, AnswerError, Answers, Description, Extent, IdentityConflict, first_names};
 use crate::user_list::feature::Users;
@@ -185,7 +187,8 @@ impl Plan {
             }
         }
 
-        let mut diff = Diff { terms, identities, rows, diagnostics, takes_phones, ..Diff::default() };
+        let dial_plan = list.stored.dial_plan.get().cloned().unwrap_or_default();
+        let mut diff = Diff { terms, dial_plan, identities, rows, diagnostics, takes_phones, ..Diff::default() };
         let mut users = diff.read_rows();
         diff.read_list(list, &mut users);
         diff.compare_all(list, users);
@@ -237,6 +240,7 @@ enum Change {
 #[derive(Default)]
 struct Diff<'d> {
     terms: Terms<'d>,
+    dial_plan: Arc<DialPlan>,
     identities: Identities,
     rows: Vec<ImportedRow>,
     /// The first row at each phone, by its hash.
@@ -446,7 +450,7 @@ impl Diff<'_> {
                     // A further line does not give a licence back. Its partition may be another one.
                     Source::Manual if row.absent.licensed => row.user.appearance.licensed = entry.appearance.licensed,
                     Source::Manual => {}
-                    _ => complete(&mut row.user.appearance, row.absent, &entry.appearance),
+                    _ => complete(&mut row.user.appearance, row.absent, &entry.appearance, &self.dial_plan),
                 }
             }
         }
@@ -493,7 +497,7 @@ impl Diff<'_> {
                 }
             }
             if let Some(&before) = by_id.get(&after.id) {
-                complete(&mut after.appearance, self.rows[at].absent, &before.appearance);
+                complete(&mut after.appearance, self.rows[at].absent, &before.appearance, &self.dial_plan);
                 if after != *before {
                     self.report(Change::Changed, before, &after);
                 }
@@ -606,9 +610,10 @@ impl Diff<'_> {
 }
 
 /// A column that the file does not have changes nothing.
-fn complete(appearance: &mut Appearance, absent: Absent, before: &Appearance) {
-    // Lync sends the same line, whichever phone its user has.
-    if absent.line && (appearance.device == before.device || !is_generated(&before.sip)) {
+fn complete(appearance: &mut Appearance, absent: Absent, before: &Appearance, plan: &DialPlan) {
+    // Lync sends the same line, whichever phone its user has. But the former phone's own number must stay with that phone.
+    let is_personal = || !is_generated(&before.sip) && !has_line_of_phone(before, plan);
+    if absent.line && (appearance.device == before.device || is_personal()) {
         appearance.line.clone_from(&before.line);
     }
     if absent.licensed {
@@ -620,6 +625,13 @@ fn complete(appearance: &mut Appearance, absent: Absent, before: &Appearance) {
     if absent.system {
         appearance.system.clone_from(&before.system);
     }
+}
+
+/// Whether the line is the one that an import without that column makes from the phone.
+fn has_line_of_phone(entry: &Appearance, plan: &DialPlan) -> bool {
+    let mut made = Appearance { line: String::new(), ..entry.clone() };
+    complete_line(&mut made, plan);
+    is_same_line(&made.line, &entry.line)
 }
 
 /// The details that an empty cell deletes, each with whether the file lacks its column. Names and addresses are keys.

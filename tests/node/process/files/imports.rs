@@ -44,6 +44,16 @@ fn an_absent_column_changes_nothing() {
 }
 
 #[test]
+fn a_person_who_moves_keeps_a_line_unless_it_is_the_former_phones_number() {
+    let node = start("", &[]);
+    let whole = "sip,line,device\nanna@contoso.com,tel:5101,5101\nben@contoso.com,tel:+14255550102,5102\n";
+    assert_reply(import(&node, "users.csv", whole, &[]), true, &["2 new"]);
+    let moved = "sip,device\nanna@contoso.com,5103\nben@contoso.com,5104\ncleo@contoso.com,5101\n";
+    assert_reply(import(&node, "users.csv", moved, &[]), true, &["1 new, 2 changed"]);
+    assert_eq!(listed(&node, "", &["line", "device"]), ["tel:5103 5103", "tel:+14255550102 5104", "tel:5101 5101"]);
+}
+
+#[test]
 fn values_that_cannot_work_are_named() {
     let node = start("", &[]);
     let add = |more: &[&str]| node.users(&[&["add", "anna@contoso.com", "tel:5101"], more].concat());
