@@ -26,6 +26,11 @@ class Row:
     is_bulk: bool
 
     @property
+    def is_repeatable(self) -> bool:
+        """A change of all people leaves no work for a second one."""
+        return not self.is_bulk or self.name.startswith("GET")
+
+    @property
     def is_search(self) -> bool:
         """It searches, sorts or counts a whole list, so its job grows too. It must still answer at once."""
         return bool(re.search(r"[?&](like|search|sort|span)=|^ctl (history|sessions) ", self.name))
@@ -145,6 +150,12 @@ def import_rows(kind: str, file: Callable[[Company], bytes]) -> None:
 
 import_rows("users", user_file)
 import_rows("contacts", lambda site: site.contacts_file(1))
+
+
+@row("POST users/import of one leaver")
+def import_leaver(site: Company) -> Work:
+    site.ask("POST", "users/import", file := user_file(site))
+    return partial(site.ask, "POST", "users/import", file.replace(b"\n", b",enabled\n") + b",false\n")
 
 
 @row("POST contacts with a shared number, until the phone book has it")
@@ -385,5 +396,5 @@ NOT_TIMED = {
         GET links/L/extensions, POST links/L/call, POST links/L/caller-test, POST links/L/recording, POST acceptance,
         DELETE acceptance, POST /, POST /phone, POST sign-on, PUT sign-on, POST phone/sign-on, PUT phone/sign-on,
         DELETE people/USER/binding""",
-    "the company has no person in doubt": "POST questions",
+    "only a change of a fifth of all people leads to questions": "POST questions",
 }

@@ -46,9 +46,8 @@ def measure(people: int, only: str, rounds: int, seed: int) -> dict[str, Cost]:
         costs = {}
         for row in ROWS:
             if re.search(only, row.name):
-                costs[row.name] = Cost.median(
-                    [meter.measure(row.prepare(site)) for _ in range(1 if row.is_bulk else rounds)]
-                )
+                times = rounds if row.is_repeatable else 1
+                costs[row.name] = Cost.median([meter.measure(row.prepare(site)) for _ in range(times)])
         site.expect_running()
         return costs
 

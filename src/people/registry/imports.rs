@@ -111,7 +111,8 @@ impl People {
         self.unlicense_leavers(&mut plan).await;
         let identities = std::mem::take(&mut plan.identities);
         // The leavers and the questions are stored only after the entries have changed.
-        let concerns_all = plan.changes_leavers() || !outdated.is_empty() || !identities.waiting.is_empty();
+        let changes_leavers = plan.changes_leavers();
+        let changes_questions = !outdated.is_empty() || !identities.waiting.is_empty();
         let mut leavers = BTreeMap::new();
         let mut others = BTreeMap::new();
         for (address, namesakes) in identities.namesakes {
@@ -154,8 +155,12 @@ impl People {
         held_back::remove_conflicts(&self.list, outdated, &identities.waiting).await.map_err(api_error)?;
         self.list.rebuild().await;
         self.carry_out(others).await?;
-        if concerns_all {
+        if changes_questions {
             self.request_review();
+        } else if changes_leavers {
+            // A mark ends the sign-ins of a person who is missing, and concerns no other one.
+            let unplaced = self.last_review.lock().unplaced.clone();
+            self.tracker.add_due(unplaced.keys().cloned());
         }
         self.note_change();
         self.review().await

@@ -193,7 +193,7 @@ impl People {
         }
     }
 
-    /// Requests a review of all addresses, after a restore, an answer, or an import of leavers.
+    /// Requests a review of all addresses, after a restore or an answer.
     pub fn request_review(&self) {
         self.whole_reviews.fetch_add(1, Ordering::Relaxed);
         self.note_change();

@@ -95,8 +95,11 @@ impl PersonRegistry {
 
     /// `None`: the person was removed, or is untraceable.
     pub fn address_of(&self, person: &PersonId) -> Option<Address> {
-        let mut places = self.places(&person.first_address);
-        places.find(|address| self.address_record(address).person.has_id(person))
+        let first = self.address_record(&person.first_address);
+        if first.person.has_id(person) {
+            return Some(person.first_address.clone());
+        }
+        first.moved.into_iter().map(|(_, to)| to).find(|address| self.address_record(address).person.has_id(person))
     }
 
     /// This address, and those that its former holders have now.

@@ -92,7 +92,7 @@ pub(super) struct LastReview {
     /// The addresses whose person was found since, but is not yet noted in the registry.
     pub claimed: BTreeSet<Address>,
     columns: Arc<Columns>,
-    unplaced: Arc<Unplaced>,
+    pub unplaced: Arc<Unplaced>,
     /// The hour, and the number of requests to review all addresses. `None`: a question is open.
     occasion: Option<(u64, u64)>,
     /// The addresses that were compared since withdrawn access was last ended. `None`: all.

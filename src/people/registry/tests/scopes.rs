@@ -130,3 +130,21 @@ async fn a_single_change_compares_only_its_surroundings() {
     people.import_table("sip,line,device,name\nu7@x.test,tel:5007,5007,Anna Berg", false, &Answers::default()).await;
     assert_eq!(people.whole_reviews.load(Ordering::Relaxed), 0);
 }
+
+#[tokio::test]
+async fn a_later_mark_as_a_leaver_ends_access_without_a_whole_review() {
+    let people = People::in_memory().await;
+    let row = |n| format!("u{n}@x.test,tel:5{n:03},5{n:03},Person {n}");
+    let table = |first| format!("sip,line,device,name\n{}", Vec::from_iter((first..50).map(row)).join("\n"));
+    people.read_file(&format!("{}\n", table(0))).await;
+    people.invite(Some(address(0).sip())).await.unwrap();
+    people.read_file(&format!("{}\n", table(1))).await;
+    people.note_change();
+    people.review().await.unwrap();
+    let has_invitation = || people.registry.address_record(&address(0)).person.invitation.is_some();
+    assert!(has_invitation(), "a table may lack a row by mistake");
+
+    people.import_table(&format!("sip,line,device,name,enabled\n{},false", row(0)), false, &Answers::default()).await;
+    assert!(!has_invitation());
+    assert_eq!(people.whole_reviews.load(Ordering::Relaxed), 0);
+}

@@ -16,6 +16,7 @@ use axum::response::{ErrorResponse, IntoResponse, Response};
 use axum::{Extension, Json};
 use lyncpin_config::{Diagnostic, Encoding};
 use lyncpin_core::people::access::Role;
+use lyncpin_core::people::user_list::Source;
 use lyncpin_http::auth::identity::Identity;
 use lyncpin_http::backend::Backend;
 use lyncpin_http::exchange::{AuditDetail, ErrorBody, error_response};
@@ -250,11 +251,11 @@ fn keep_blocked(list: &PresentList, rows: &mut [ImportedRow]) -> Option<Diagnost
 
 /// The blocked people after an import, if they change. `removed`: the hashes of the addresses that it removes.
 fn blocked_after(list: &PresentList, removed: &BTreeSet<u64>) -> Option<Leavers> {
-    let list = &list.stored;
-    let former = list.marks_under(BLOCKED);
-    let mut next = without_listed(list, former.clone());
+    let former = list.stored.marks_under(BLOCKED);
+    let mut next = without_listed(&list.stored, former.clone());
     if !removed.is_empty() {
-        let entries = || source_rows::manual_rows(list).filter(|entry| removed.contains(&key(&entry.user)));
+        let entries =
+            || list.entries().filter(|entry| entry.source == Source::Manual && removed.contains(&key(&entry.user)));
         next.update(
             entries().filter(|entry| !entry.user.appearance.licensed).map(|entry| entry.description()),
             entries().filter(|entry| entry.user.appearance.licensed).map(|entry| entry.description()),
