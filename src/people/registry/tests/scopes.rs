@@ -138,9 +138,8 @@ async fn a_later_mark_as_a_leaver_ends_access_without_a_whole_review() {
     let table = |first| format!("sip,line,device,name\n{}", Vec::from_iter((first..50).map(row)).join("\n"));
     people.read_file(&format!("{}\n", table(0))).await;
     people.invite(Some(address(0).sip())).await.unwrap();
-    people.read_file(&format!("{}\n", table(1))).await;
-    people.note_change();
     people.review().await.unwrap();
+    people.read_file(&format!("{}\n", table(1))).await;
     let has_invitation = || people.registry.address_record(&address(0)).person.invitation.is_some();
     assert!(has_invitation(), "a table may lack a row by mistake");
 
