@@ -666,7 +666,7 @@ class Steps:
         self.clear_recent()
         until("Olive's page is ready", lambda: self.as_olive("")["status"] == "ready")
         caller = self.office.customer_dials("Anna Sommer", WITHOUT_REMOTE_CONTROL)
-        until("it rings", lambda: self.as_olive("")["calls"])
+        until("Olive sees the name", lambda: [call["name"] for call in self.as_olive("")["calls"]] == ["Anna Sommer"])
         [call] = self.as_olive("")["calls"]
         request = {"call": call["id"], "number": GRACE, "caller": "+49 30 555120 x12", "text": "At ten"}
         assert exchange("POST", f"{PAGE}/api/v1/phone/call-back", request, self.olives_token)[0] == 200
