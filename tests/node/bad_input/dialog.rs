@@ -6,7 +6,7 @@ use lyncpin_lab::pbx::Request;
 use lyncpin_protocol::sip::Message;
 
 use super::raw::{CSTA, HandMade, Raw, options, service};
-use super::rig::{account, run};
+use super::rig::{account, config_text, run, run_with, two_threads};
 
 fn features() -> String {
     service("GetCSTAFeatures", "")
@@ -86,7 +86,9 @@ fn thousands_of_open_services_of_one_dialog_are_bounded() {
     // One link for each session, because sessions use the links in turn. Carol's link is slow.
     let link = |at: u16| format!("[[cti]]\nname = \"lab{at}\"\naddress = \"csta://127.0.0.1:880{at}\"\n");
     let limits = format!("dialog_transactions_max = 8\n{}{}", link(1), link(2));
-    run("", &limits, async |rig| {
+    // On a busy machine, the flood outlasts the usual time-outs, and another link would carry the commands out.
+    let patient = "[[cti]]\nleave_after_s = 0\nheartbeat_s = 600\nrequest_timeout_ms = 25000\n";
+    run_with(&config_text("", &limits).replace("[[cti]]\n", patient), two_threads(), async |rig| {
         rig.under(async {
             let mut made = HandMade::sign_in(rig.address(), 2, "open").await;
             let link = rig.record(&made.to_tag).link;
