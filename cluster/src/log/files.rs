@@ -48,8 +48,8 @@ pub struct FileDisk {
     state: Mutex<State>,
 }
 
-/// They are apart so that no sync must ask for a file's type. After that call, Linux gives the next write a new time stamp,
-/// and the sync takes half as long again (measured).
+/// The functions that sync a file and a folder. One function for both would need `fstat`, after which Linux gives the next
+/// write a new time stamp. Its sync then takes half as long again (measured).
 pub struct Syncs {
     pub file: Sync,
     /// After files were created or removed.
