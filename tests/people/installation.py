@@ -174,8 +174,6 @@ class Person:
 
     def dials_from(self, site: Site, device: str) -> None:
         self.is_at(device)
-        # New settings restart the link, and the page hides so short an outage.
-        until("the link is up", lambda: site.admin("GET", "links")[0]["state"] == "up")
         accepted("POST", f"{PAGE}/api/v1/phone/dial", {"number": "+15035550999"}, self.token)
         assert [call["calling"] for call in site.phone_system(op="calls")["calls"]] == [device]
         site.phone_system(op="hangup", device=device)

@@ -43,6 +43,7 @@ impl LinkActor {
             self.machine.expect_quick_restarts();
         }
         entry.set_features_by_phone(self.config.has_features_by_phone());
+        *entry.started_at.lock() = Some(node.clock.now());
 
         let config = self.config.clone();
         let state = self.watch_state();

@@ -26,6 +26,8 @@ use crate::actor::messages::{
 
 /// After a link to a contact centre is lost, its commands wait for the backup server during this time.
 const BACKUP_AWAITED_MS: u64 = 20_000;
+/// After a link has started, as it does with new settings, its commands wait for the connection during this time.
+const CONNECTION_AWAITED_MS: u64 = 1_000;
 
 /// The addresses of a link actor. New after each restart of the actor.
 pub struct LinkMail {
@@ -72,6 +74,8 @@ pub struct LinkEntry {
     checks: ArcSwapOption<Recipient<LinkCheck>>,
     table: ArcSwapOption<TableMail>,
     is_up: AtomicBool,
+    /// When its actor last started.
+    pub(crate) started_at: Mutex<Option<Timestamp>>,
     /// When it last went down.
     pub(crate) lost_at: Mutex<Option<Timestamp>>,
     contact: Mutex<Option<Contact>>,
@@ -158,6 +162,11 @@ impl LinkEntry {
             return false;
         }
         self.is_up() || self.lost_at.lock().is_some_and(|at| now < at.after_ms(BACKUP_AWAITED_MS))
+    }
+
+    fn has_just_started(&self, now: Timestamp) -> bool {
+        let Some(started_at) = *self.started_at.lock() else { return false };
+        now < started_at.after_ms(CONNECTION_AWAITED_MS) && self.lost_at.lock().is_none_or(|at| at < started_at)
     }
 
     /// See [`QueryPhones`]. A link without an actor has no phones.
@@ -321,6 +330,7 @@ impl Links {
                 checks: ArcSwapOption::empty(),
                 table: ArcSwapOption::empty(),
                 is_up: AtomicBool::new(false),
+                started_at: Mutex::default(),
                 lost_at: Mutex::default(),
                 contact: Mutex::default(),
                 track: Mutex::default(),
@@ -386,10 +396,11 @@ impl Links {
         self.siblings(link).any(|sibling| sibling.is_up()) && link.leave_after_ms().is_some_and(|ms| ms < within_ms)
     }
 
-    /// The same, or the link awaits a backup server, or it is down and another node reaches its phone system.
+    /// The same, or the link has just started or awaits a backup server, or it is down and another node reaches its phone
+    /// system.
     pub(crate) fn expects_move(&self, name: &str, within_ms: u64, now: Timestamp) -> bool {
         let Some(link) = self.by_name(name) else { return false };
-        if link.awaits_backup(now) {
+        if link.has_just_started(now) || link.awaits_backup(now) {
             return true;
         }
         if self.of_system(&link.system).any(|any| any.is_up()) {
@@ -489,6 +500,16 @@ mod tests {
         links.by_name("p2").expect("a link").set_up(false);
         assert_eq!(picked(&links, Some("plant")).as_deref(), Some("p1"), "never a link to the other system");
         assert_eq!(picked(&links, Some("branch")), None);
+    }
+
+    #[test]
+    fn commands_wait_a_moment_for_a_new_link_unless_it_was_lost() {
+        let links = Links::new([("pbx".to_owned(), None)]).expect("one link");
+        let waits = |now_ms: u64| links.expects_move("pbx", 0, Timestamp(now_ms));
+        *links.at(0).started_at.lock() = Some(Timestamp(100));
+        assert!(waits(200) && !waits(100 + CONNECTION_AWAITED_MS));
+        *links.at(0).lost_at.lock() = Some(Timestamp(150));
+        assert!(!waits(200));
     }
 
     #[test]
