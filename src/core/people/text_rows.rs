@@ -1,5 +1,7 @@
 //! Many rows of short texts in one block, which takes a third of the memory of separate strings.
 
+use memchr::memmem::Finder;
+
 /// Between the fields of a row. No field contains it.
 const SEPARATOR: char = '\u{1f}';
 
@@ -40,6 +42,17 @@ impl TextRows {
         &self.texts[start as usize..end as usize]
     }
 
+    /// The rows in which this text begins, in order. One search through the block is much faster than one for each row.
+    pub(crate) fn rows_with(&self, text: &Finder<'_>) -> impl Iterator<Item = usize> {
+        let mut from = 0;
+        std::iter::from_fn(move || {
+            let at = from + text.find(&self.texts.as_bytes()[from..])?;
+            let row = self.ends.partition_point(|end| *end as usize <= at);
+            from = *self.ends.get(row)? as usize;
+            Some(row)
+        })
+    }
+
     pub(crate) fn fields(&self, row: usize) -> impl Iterator<Item = &str> {
         self.text(row).split(SEPARATOR)
     }
@@ -63,5 +76,14 @@ mod tests {
         let read = |row: usize| rows.fields(row).collect::<Vec<_>>();
         assert_eq!((rows.len(), read(0), read(1), read(2)), (3, vec!["Zoë", "", "R&D"], vec![""], vec!["a b ", "c"]));
         assert_eq!(read(3), [""], "there is no such row");
+    }
+
+    #[test]
+    fn a_search_names_each_row_once_and_skips_empty_ones() {
+        let mut rows = TextRows::default();
+        for text in ["an anna", "", "bob", "", "an", "jan"] {
+            rows.push([text]);
+        }
+        assert_eq!(Vec::from_iter(rows.rows_with(&Finder::new("an"))), [0, 4, 5]);
     }
 }

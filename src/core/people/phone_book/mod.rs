@@ -95,20 +95,12 @@ impl PhoneBook {
     /// number of all. Those with words that begin so come first, each in order of names.
     pub fn find(&self, search: &str, max: usize) -> (Vec<Contact>, usize) {
         let search = Search::new(search);
-        let mut first = Vec::new();
-        let mut later = Vec::new();
-        let mut total = 0;
-        for row @ (table, at) in self.rows() {
-            let text = table.folded.text(at);
-            if search.finds(text) {
-                total += 1;
-                let found = if search.finds_beginnings(text) { &mut first } else { &mut later };
-                if found.len() < max {
-                    found.push(row);
-                }
-            }
-        }
-        (first.into_iter().chain(later).take(max).map(|(table, at)| table.contact(at)).collect(), total)
+        let found = self.matches(&search);
+        let with = |begins: bool| {
+            let search = &search;
+            found.iter().filter(move |(table, at)| search.finds_beginnings(table.folded.text(*at)) == begins)
+        };
+        (with(true).chain(with(false)).take(max).map(|(table, at)| table.contact(*at)).collect(), found.len())
     }
 
     /// Finds people like [`Self::find`], in the order of what `place` returns, then of names. `place` is called for
@@ -119,8 +111,7 @@ impl PhoneBook {
         max: usize,
         place: impl Fn(Columns<'_>) -> Place,
     ) -> (Vec<Contact>, usize) {
-        let search = Search::new(search);
-        let found = Vec::from_iter(self.rows().filter(|(table, at)| search.finds(table.folded.text(*at))));
+        let found = self.matches(&Search::new(search));
         let (page, total) = first_page(found.iter().map(|(table, at)| place(table.columns(*at))).zip(0_usize..), max);
         (page.into_iter().map(|(_, nth)| found[nth]).map(|(table, at)| table.contact(at)).collect(), total)
     }
@@ -187,12 +178,18 @@ impl PhoneBook {
     }
 
     /// In order of names.
-    fn rows(&self) -> impl Iterator<Item = Row<'_>> {
-        let (mut from, Patch { hidden, table, places, .. }) = (0, &self.patch);
-        places.iter().copied().chain([self.base.len()]).enumerate().flat_map(move |(next, place)| {
-            let before = (std::mem::replace(&mut from, place)..place).filter(|at| !hidden.contains(at));
-            before.map(|at| (&*self.base, at)).chain((next < table.len()).then_some((table, next)))
-        })
+    fn matches(&self, search: &Search) -> Vec<Row<'_>> {
+        let Patch { hidden, table, places, .. } = &self.patch;
+        let mut added = search.rows_in(&table.folded).into_iter().peekable();
+        let mut rows = Vec::new();
+        for at in search.rows_in(&self.base.folded).into_iter().filter(|at| !hidden.contains(at)) {
+            while let Some(before) = added.next_if(|next| places[*next] <= at) {
+                rows.push((table, before));
+            }
+            rows.push((&*self.base, at));
+        }
+        rows.extend(added.map(|at| (table, at)));
+        rows
     }
 }
 

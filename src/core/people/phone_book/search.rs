@@ -3,6 +3,8 @@
 use icu_normalizer::DecomposingNormalizerBorrowed;
 use memchr::memmem::Finder;
 
+use crate::people::text_rows::TextRows;
+
 /// Longest text that is looked for, and the most words in it. The rest is ignored.
 const CHARS_MAX: usize = 128;
 const WORDS_MAX: usize = 8;
@@ -40,6 +42,18 @@ impl Search {
     /// Whether a folded text has every word. It begins with a blank, and one stands between its words.
     pub(crate) fn finds(&self, text: &str) -> bool {
         self.0.iter().all(|word| word.0.iter().any(|one| one.anywhere.find(text.as_bytes()).is_some()))
+    }
+
+    /// The rows of folded texts that have every word, in order.
+    pub(super) fn rows_in(&self, texts: &TextRows) -> Vec<usize> {
+        let Some(longest) = self.0.iter().max_by_key(|word| word.0[0].anywhere.needle().len()) else {
+            return (0..texts.len()).collect();
+        };
+        let mut rows = Vec::from_iter(longest.0.iter().flat_map(|one| texts.rows_with(&one.anywhere)));
+        rows.sort();
+        rows.dedup();
+        rows.retain(|row| self.finds(texts.text(*row)));
+        rows
     }
 
     /// Whether a name has every word. Nothing finds no name.
@@ -107,20 +121,28 @@ pub enum Spelling {
 /// The words of a text, one blank between them.
 pub fn fold(text: &str, spelling: Spelling) -> String {
     let mut folded = String::with_capacity(text.len());
-    if text.is_ascii() {
-        text.bytes().for_each(|byte| put(&mut folded, byte.to_ascii_lowercase().into(), spelling));
-    } else {
-        let letters = DecomposingNormalizerBorrowed::new_nfkd().normalize_iter(text.chars());
-        letters.flat_map(char::to_lowercase).for_each(|c| put(&mut folded, c, spelling));
+    let mut rest = text;
+    // Decomposing is slow, and most letters of a name need none.
+    for run in text.as_bytes().chunk_by(|one, next| one.is_ascii() == next.is_ascii()) {
+        let part;
+        (part, rest) = rest.split_at(run.len());
+        if run[0].is_ascii() {
+            run.iter().for_each(|byte| put(&mut folded, byte.to_ascii_lowercase().into(), spelling));
+        } else {
+            let letters = DecomposingNormalizerBorrowed::new_nfkd().normalize_iter(part.chars());
+            letters.flat_map(char::to_lowercase).for_each(|c| put(&mut folded, c, spelling));
+        }
     }
     folded.truncate(folded.trim_end().len());
     folded
 }
 
 /// `c`: a letter without its accents, or one of them.
+#[inline]
 fn put(folded: &mut String, c: char, spelling: Spelling) {
     let is_long = spelling == Spelling::Long;
     match c {
+        'a'..='z' | '0'..='9' => folded.push(c),
         '\'' | '’' => {}
         '\u{308}' if is_long && folded.ends_with(['a', 'o', 'u']) => folded.push('e'),
         '\u{30a}' if is_long && folded.ends_with('a') => folded.push('a'),
