@@ -1,4 +1,4 @@
-//! Searches the entered contacts without decoding them. It takes about 140 bytes for each.
+//! Searches the entered contacts without decoding them. It takes about 170 bytes for each.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -22,9 +22,26 @@ const LOCAL_DIGITS: usize = 6;
 
 pub(crate) type EnteredContacts = Mutex<ContactIndex>;
 
-/// Each record, with the summaries of its contacts in their order.
 #[derive(Default)]
-pub(crate) struct ContactIndex(Parts<(Record, Box<[Summary]>)>);
+pub(crate) struct ContactIndex(Parts<Part>);
+
+struct Part {
+    record: Record,
+    /// In the order of the record's contacts.
+    summaries: Box<[Summary]>,
+    /// The digits and the mail addresses of all of them. So a search for sharers skips most records.
+    links: Box<str>,
+}
+
+impl Part {
+    fn of(record: &Record) -> Self {
+        let contacts = contacts_in(record);
+        let summaries: Box<[Summary]> = contacts.iter().map(Summary::of).collect();
+        let mut links = Vec::from_iter(contacts.iter().filter_map(|listed| sort_key(&listed.contact.person.mail)));
+        links.extend(summaries.iter().map(|one| one.digits.to_string()));
+        Self { record: record.clone(), summaries, links: links.join(" ").into() }
+    }
+}
 
 struct Summary {
     id: u64,
@@ -86,8 +103,7 @@ impl UserList {
     /// Call it on a thread that serves no session.
     pub(crate) fn entered_contacts(&self) -> MutexGuard<'_, ContactIndex> {
         let mut index = self.entered_contacts.lock();
-        let read = |record: &Record| Some((record.clone(), contacts_in(record).iter().map(Summary::of).collect()));
-        index.0.refresh(self.records(), MANUAL_CONTACTS, read);
+        index.0.refresh(self.records(), MANUAL_CONTACTS, |record| Some(Part::of(record)));
         index
     }
 }
@@ -147,7 +163,8 @@ impl ContactIndex {
         let is_found = |one: &Summary| {
             ends.iter().any(|end| one.digits.contains(end)) || mails.iter().any(|mail| one.words.ends_with(mail))
         };
-        let (found, total) = self.first(is_found, max);
+        let may_have = |part: &Part| ends.iter().chain(&mails).any(|link| part.links.contains(link));
+        let (found, total) = self.first_in(may_have, is_found, max);
         (total <= max).then_some(found)
     }
 
@@ -155,7 +172,7 @@ impl ContactIndex {
     pub(super) fn without(&self, contacts: &[ListedContact]) -> Others {
         let read = BTreeSet::from_iter(contacts.iter().map(|listed| stable_hash(&listed.id)));
         let mut others = Others::default();
-        for one in self.0.iter().flat_map(|(_, (_, summaries))| summaries).filter(|one| !read.contains(&one.id)) {
+        for one in self.0.iter().flat_map(|(_, part)| &part.summaries).filter(|one| !read.contains(&one.id)) {
             others.ids.push(one.id);
             others.digest = others.digest.wrapping_add(one.digest);
         }
@@ -163,11 +180,20 @@ impl ContactIndex {
     }
 
     fn first(&self, is_found: impl Fn(&Summary) -> bool, max: usize) -> (Vec<ListedContact>, usize) {
-        let all =
-            self.0.iter().flat_map(|(key, (_, summaries))| summaries.iter().enumerate().map(move |one| (key, one)));
+        self.first_in(|_| true, is_found, max)
+    }
+
+    fn first_in(
+        &self,
+        may_have: impl Fn(&Part) -> bool,
+        is_found: impl Fn(&Summary) -> bool,
+        max: usize,
+    ) -> (Vec<ListedContact>, usize) {
+        let parts = self.0.iter().filter(|(_, part)| may_have(part));
+        let all = parts.flat_map(|(key, part)| part.summaries.iter().enumerate().map(move |one| (key, one)));
         let found = all.filter(|(_, (_, one))| is_found(one)).map(|(key, (at, one))| (one.name_key(), key, at));
         let (page, total) = first_page(found, max);
-        let decode = |(_, key, at): (_, &Arc<str>, usize)| contacts_in(&self.0.get(key)?.0).into_iter().nth(at);
+        let decode = |(_, key, at): (_, &Arc<str>, usize)| contacts_in(&self.0.get(key)?.record).into_iter().nth(at);
         (page.into_iter().filter_map(decode).collect(), total)
     }
 }
