@@ -17,7 +17,6 @@ use lyncpin_protocol::sip::transaction::fingerprint;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::unattended::PageAccess;
 use crate::content::is_entry_of;
 use crate::view::{MessageView, PhoneCallView};
 use crate::{PhonePage, edit};
@@ -65,7 +64,7 @@ impl PhonePage {
     pub(crate) fn recipient_view(&self, user: &str, number: &str) -> Result<RecipientView, PhoneError> {
         let colleagues = self.recipients(user, number)?;
         let accounts = self.accounts.load()?;
-        let has_page = |colleague: &String| self.page_access(&accounts, colleague) == PageAccess::Open;
+        let has_page = |colleague: &String| self.can_open_page(&accounts, colleague);
         Ok(RecipientView {
             name: self.names_of(&colleagues),
             has_page: colleagues.iter().any(has_page),

@@ -11,6 +11,7 @@ use lyncpin_cluster::runtime::polls;
 use lyncpin_core::call_records::call_back::{CallBack, Owner};
 use lyncpin_core::people::access::PersonStatus;
 use lyncpin_core::people::person_id::PersonId;
+use lyncpin_core::people::user_profile::UserProfile;
 use lyncpin_node::calls::call_back_key;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_people::accounts::account_book::AccountBook;
@@ -24,29 +25,23 @@ const PAUSE_MAX: Duration = Duration::from_secs(30);
 /// Within those limits, the pause after a search is this many times as long as the search.
 const PAUSE_FACTOR: u32 = 50;
 
-/// Whether a person can open the phone page.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum PageAccess {
-    Open,
-    /// The person is not known to have had the page, and may see missed calls in Lync or at the phone.
-    Unused,
-    Closed,
-}
-
 impl PhonePage {
-    pub(super) fn page_access(&self, book: &AccountBook, user: &str) -> PageAccess {
-        if self.person_status(user) != PersonStatus::Active {
-            return PageAccess::Closed;
-        }
+    pub(super) fn can_open_page(&self, book: &AccountBook, user: &str) -> bool {
+        self.person_status(user) == PersonStatus::Active && self.has_way_in(book, user, &self.record(user))
+    }
+
+    /// A person who is not known to have had the page may see missed calls in Lync or at the phone.
+    fn can_see_call_backs(&self, book: &AccountBook, user: &str) -> bool {
         let record = self.record(user);
-        let has_account = || book.accounts_of(user).into_iter().any(|account| book.phone_user(account).is_some());
-        if self.has_access(book, user, &record, 0) || has_account() {
-            return PageAccess::Open;
-        }
         let has_had_page = record.domain_owner().is_some()
             || record.provided.is_some()
             || record.accounts_used_since(0).next().is_some();
-        if has_had_page { PageAccess::Closed } else { PageAccess::Unused }
+        self.person_status(user) == PersonStatus::Active && (!has_had_page || self.has_way_in(book, user, &record))
+    }
+
+    fn has_way_in(&self, book: &AccountBook, user: &str, record: &UserProfile) -> bool {
+        self.has_access(book, user, record, 0)
+            || book.accounts_of(user).into_iter().any(|account| book.phone_user(account).is_some())
     }
 
     /// Keeps the index's list of unattended call-backs current. Returns when the page is closed.
@@ -77,7 +72,7 @@ impl PhonePage {
 
         let teams_with_access = |person: &PersonId| {
             let user = self.people.registry.address_of(person)?.sip();
-            (self.page_access(book, &user) != PageAccess::Closed).then(|| self.teams_of(&user))
+            self.can_see_call_backs(book, &user).then(|| self.teams_of(&user))
         };
         let mut known: BTreeMap<PersonId, Option<Teams>> = BTreeMap::new();
         let mut attends = |owner: &Owner, call_back: &CallBack| match owner {
