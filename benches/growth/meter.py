@@ -8,8 +8,10 @@ from dataclasses import dataclass
 from simulated_site import processor_s
 
 WINDOW_S, IDLE_S = 0.1, 6.0
-# A window counts as idle with this much more than the average of an idle site.
-NOISE_S = 0.01
+# After a large change the nodes pause before they make the phone book, which belongs to the change.
+BULK_WINDOW_S = 1.0
+# A window counts as idle with this share of a core more than the average of an idle site.
+NOISE_SHARE = 0.1
 SETTLES_WITHIN_S = 120.0
 
 
@@ -37,19 +39,20 @@ class Meter:
     def used_s(self) -> float:
         return sum(map(processor_s, self.pids))
 
-    def settle(self) -> None:
+    def settle(self, window_s: float) -> None:
         until = time.monotonic() + SETTLES_WITHIN_S
         while time.monotonic() < until:
             before = self.used_s()
-            time.sleep(WINDOW_S)
-            if self.used_s() - before < self.idle_share * WINDOW_S + NOISE_S:
+            time.sleep(window_s)
+            if self.used_s() - before < (self.idle_share + NOISE_SHARE) * window_s:
                 return
         raise SystemExit("the site does not become idle")
 
-    def measure(self, work: Callable[[], object]) -> Cost:
-        self.settle()
+    def measure(self, work: Callable[[], object], is_bulk: bool) -> Cost:
+        window_s = BULK_WINDOW_S if is_bulk else WINDOW_S
+        self.settle(window_s)
         before, began = self.used_s(), time.monotonic()
         work()
         wait_s = time.monotonic() - began
-        self.settle()
+        self.settle(window_s)
         return Cost(wait_s, max(0.0, self.used_s() - before - self.idle_share * (time.monotonic() - began)))

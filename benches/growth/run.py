@@ -47,7 +47,7 @@ def measure(people: int, only: str, rounds: int, seed: int) -> dict[str, Cost]:
         for row in ROWS:
             if re.search(only, row.name):
                 times = rounds if row.is_repeatable else 1
-                costs[row.name] = Cost.median([meter.measure(row.prepare(site)) for _ in range(times)])
+                costs[row.name] = Cost.median([meter.measure(row.prepare(site), row.is_bulk) for _ in range(times)])
         site.expect_running()
         return costs
 
@@ -63,7 +63,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--people", type=int, nargs=2, default=[2_000, 20_000])
     parser.add_argument("--only", default="", help="a regular expression for the names of the rows")
-    parser.add_argument("--rounds", type=int, default=3, help="a row shows their median")
+    parser.add_argument("--rounds", type=int, default=5, help="a row shows their median")
     parser.add_argument("--seed", type=int, default=1, help="of the generated names")
     parser.add_argument("--check", action="store_true", help="only check that each route has a row")
     options = parser.parse_args()
