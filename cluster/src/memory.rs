@@ -55,8 +55,8 @@ impl FencedStore for MemoryStore {
         self.0.read(key)
     }
 
-    fn claimant(&self, claim: &str) -> Option<Record> {
-        self.0.claimant(claim)
+    fn claimants(&self, claim: &str) -> Vec<Record> {
+        self.0.claimants(claim)
     }
 
     fn was_removed(&self, key: &str) -> bool {

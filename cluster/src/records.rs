@@ -93,10 +93,9 @@ impl Records {
         self.machine().read(key).cloned()
     }
 
-    pub(crate) fn claimant(&self, claim: &str) -> Option<Record> {
+    pub(crate) fn claimants(&self, claim: &str) -> Vec<Record> {
         let machine = self.machine();
-        let key = machine.holders(&claim.into()).next()?;
-        machine.read(key).cloned()
+        machine.holders(&claim.into()).filter_map(|key| machine.read(key)).cloned().collect()
     }
 
     /// Returns `command` in fewer bytes, with deltas.

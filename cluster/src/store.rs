@@ -38,8 +38,8 @@ pub trait FencedStore: Send + Sync {
     /// This node's copy of a record.
     fn read(&self, key: &str) -> Option<Record>;
 
-    /// This node's copy of a record that holds this claim. If several do, they have the same holder.
-    fn claimant(&self, claim: &str) -> Option<Record>;
+    /// This node's copies of the records that hold this claim, in order of keys. They have the same holder.
+    fn claimants(&self, claim: &str) -> Vec<Record>;
 
     /// Whether this node has recently applied the removal of this key. A node that was offline may have missed it.
     fn was_removed(&self, key: &str) -> bool;

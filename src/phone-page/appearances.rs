@@ -15,7 +15,7 @@ use lyncpin_http::Done;
 use lyncpin_node::actor::link::phone_probe::{PhoneProbe, Registered};
 use lyncpin_node::actor::link::query::{query_about, request_over_link};
 use lyncpin_node::actor::record;
-use lyncpin_node::actor::watches::control::{holder_of, is_registered};
+use lyncpin_node::actor::watches::control::is_registered;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_node::store::part_of;
 use lyncpin_people::accounts::phone_problem::{PhoneError, PhoneErrorCode};
@@ -111,12 +111,6 @@ impl PhonePage {
         appearance: &Appearance,
         listing: Listing,
     ) -> Vec<(Arc<str>, String)> {
-        // Without a listing a phone has one name, so its claim shows whether the sessions must be read.
-        let is_other = |holder: Arc<str>| Address::of(&holder) != Address::of(user);
-        if listing.0.is_empty() && !holder_of(&self.node, appearance).is_some_and(is_other) {
-            return Vec::new();
-        }
-
         let records = self.node.records.clone();
         let user = user.to_owned();
         let wanted = appearance.clone();
@@ -127,8 +121,11 @@ impl PhonePage {
                 let device = name.strip_prefix(STATION).and_then(|rest| rest.split('/').next());
                 name == claim || device.is_some_and(|device| is_same_device(split_phone(device).0, &number))
             };
+            // Without a listing a phone has one name, and so one claim.
+            let store = records.store();
+            let sessions = if listing.0.is_empty() { store.claimants(&claim) } else { store.scan(record::PREFIX) };
             let mut rivals = Vec::new();
-            for session in records.store().scan(record::PREFIX) {
+            for session in sessions {
                 if !session.claims.iter().any(|claim| may_be_same(&claim.name)) {
                     continue;
                 }

@@ -50,8 +50,8 @@ impl FencedStore for LastingStore {
         self.replica.read(key)
     }
 
-    fn claimant(&self, claim: &str) -> Option<Record> {
-        self.replica.claimant(claim)
+    fn claimants(&self, claim: &str) -> Vec<Record> {
+        self.replica.claimants(claim)
     }
 
     fn was_removed(&self, key: &str) -> bool {

@@ -404,8 +404,8 @@ impl FencedStore for Replica {
         self.0.records.read(key)
     }
 
-    fn claimant(&self, claim: &str) -> Option<Record> {
-        self.0.records.claimant(claim)
+    fn claimants(&self, claim: &str) -> Vec<Record> {
+        self.0.records.claimants(claim)
     }
 
     fn was_removed(&self, key: &str) -> bool {

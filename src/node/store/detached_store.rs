@@ -104,8 +104,8 @@ impl FencedStore for DetachedStore {
         self.memory.read(key)
     }
 
-    fn claimant(&self, claim: &str) -> Option<Record> {
-        self.memory.claimant(claim)
+    fn claimants(&self, claim: &str) -> Vec<Record> {
+        self.memory.claimants(claim)
     }
 
     fn was_removed(&self, key: &str) -> bool {

@@ -63,8 +63,8 @@ impl FencedStore for Lagging {
         self.old_copy.lock().as_ref().filter(|_| !is_node_task()).unwrap_or(&self.committed).read(key)
     }
 
-    fn claimant(&self, claim: &str) -> Option<Record> {
-        self.old_copy.lock().as_ref().filter(|_| !is_node_task()).unwrap_or(&self.committed).claimant(claim)
+    fn claimants(&self, claim: &str) -> Vec<Record> {
+        self.old_copy.lock().as_ref().filter(|_| !is_node_task()).unwrap_or(&self.committed).claimants(claim)
     }
     fn was_removed(&self, key: &str) -> bool {
         self.committed.was_removed(key)

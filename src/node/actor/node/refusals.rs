@@ -107,7 +107,7 @@ impl Node {
     /// The same for a page or a program. A page asks again each second, so an unchanged refusal is seldom repeated.
     pub fn record_taken_phone(&self, phone: &Appearance, agent: &str) {
         let claim = phone.station_claim();
-        let Some(claimant) = self.records.store().claimant(&claim) else { return };
+        let Some(claimant) = self.records.store().claimants(&claim).into_iter().next() else { return };
         let Some(holder) = claimant.claims.holder(&claim) else { return };
         let (user, cause) = (cut(&phone.sip), self.phone_user(holder, claimant.key.starts_with(WATCHES)));
         let now = self.clock.now();

@@ -208,7 +208,7 @@ impl ControlledPhone {
 /// The user who has claimed this phone, in Lync or through its watch.
 pub fn holder_of(node: &Node, phone: &Appearance) -> Option<Arc<str>> {
     let claim = phone.station_claim();
-    node.records.store().claimant(&claim)?.claims.holder(&claim).cloned()
+    node.records.store().claimants(&claim).first()?.claims.holder(&claim).cloned()
 }
 
 /// See [`Session::is_registered`]. `None` also if the phone has no watch.
@@ -217,7 +217,7 @@ pub fn is_registered(node: &Node, phone: &Appearance) -> Option<bool> {
 }
 
 fn watch_of(node: &Node, phone: &Appearance) -> Option<Record> {
-    node.records.store().claimant(&phone.watch_claim())
+    node.records.store().claimants(&phone.watch_claim()).into_iter().next()
 }
 
 /// Carries out a request of this node or of another one.
