@@ -31,6 +31,8 @@ enum Reach {
     Changed,
     /// Also those of the same source that share a number or a mail address with them. These must be searched.
     Sharers,
+    /// Also the users who share one with a changed contact, and the contacts who share one with those or with a changed user.
+    AllSharers,
 }
 
 /// The records of `one` that `other` lacks, or has with another body. Both are in order of keys.
@@ -70,10 +72,18 @@ impl UserList {
         plan: &DialPlan,
     ) -> Option<(Arc<PhoneBook>, FormerNames)> {
         let changed = changed_contacts(&made.entered, entered)?;
-        [Reach::Changed, Reach::Sharers].into_iter().find_map(|reach| {
-            let contacts = if reach == Reach::Sharers { self.with_sharers(&changed, plan)? } else { changed.clone() };
+        [Reach::Changed, Reach::Sharers, Reach::AllSharers].into_iter().find_map(|reach| {
+            let sharing = match reach {
+                Reach::AllSharers => self.users_sharing(&made.book, &entries_of(&changed.concat(), plan)),
+                _ => BTreeSet::new(),
+            };
+            let [former_users, users] = self.changed_users(made, in_use, reach, sharing, plan)?;
+            let contacts = match reach {
+                Reach::Changed => changed.clone(),
+                Reach::Sharers => self.with_sharers(&changed, Vec::new(), plan)?,
+                Reach::AllSharers => self.with_sharers(&changed, [&former_users[..], &users].concat(), plan)?,
+            };
             let [mut removed, mut added] = contacts.map(|side| entries_of(&side, plan));
-            let [former_users, users] = self.changed_users(made, in_use, reach, plan)?;
             removed.extend(former_users);
             added.extend(users);
             if removed == added {
@@ -86,16 +96,32 @@ impl UserList {
         })
     }
 
-    /// Each side is in order of records. `None`: the sharers are many.
-    fn with_sharers(&self, changed: &Difference<ListedContact>, plan: &DialPlan) -> Option<Difference<ListedContact>> {
-        let (mut group, mut searched) = (changed.concat(), 0);
+    /// The users who have a number or the mail address of one of these contacts.
+    fn users_sharing(&self, book: &PhoneBook, contacts: &[Contact]) -> BTreeSet<u64> {
+        let mails = contacts.iter().map(|contact| contact.person.mail.to_lowercase()).collect();
+        let mut users = self.index().catalogue().resembling(&Description { mails, ..Default::default() }, SHARERS_MAX);
+        users.extend(contacts.iter().flat_map(|contact| &contact.numbers).flat_map(|number| book.users_with(number)));
+        users
+    }
+
+    /// Adds the contacts that share a number or a mail address with these or with the `others`. Each side is in order of
+    /// records. `None`: the sharers are many.
+    fn with_sharers(
+        &self,
+        changed: &Difference<ListedContact>,
+        others: Vec<Contact>,
+        plan: &DialPlan,
+    ) -> Option<Difference<ListedContact>> {
+        let mut group = changed.concat();
         let changed_count = group.len();
-        while searched < group.len() {
-            let newest = entries_of(&group[std::mem::replace(&mut searched, group.len())..], plan);
+        let mut newest = [entries_of(&group, plan), others].concat();
+        while !newest.is_empty() {
             let mut found = self.entered_contacts().sharing(newest.iter(), SHARERS_MAX)?;
             found.retain(|listed| group.iter().all(|known| known.id != listed.id));
             let sharers = sharers_of(newest.iter(), &entries_of(&found, plan));
-            group.extend(sharers.into_iter().map(|at| found[at].clone()));
+            let sharers = Vec::from_iter(sharers.into_iter().map(|at| found[at].clone()));
+            newest = entries_of(&sharers, plan);
+            group.extend(sharers);
             if group.len() > SHARERS_MAX {
                 return None;
             }
@@ -107,16 +133,25 @@ impl UserList {
         }))
     }
 
-    /// The entries of the changed users, and those of their named phones. `None`: other people may be concerned.
-    fn changed_users(&self, made: &Made, in_use: &InUse, reach: Reach, plan: &DialPlan) -> Option<Difference> {
-        if made.users == in_use.basis {
+    /// The entries of the changed users and of the `further` ones, and those of their named phones. `None`: other people
+    /// may be concerned.
+    fn changed_users(
+        &self,
+        made: &Made,
+        in_use: &InUse,
+        reach: Reach,
+        further: BTreeSet<u64>,
+        plan: &DialPlan,
+    ) -> Option<Difference> {
+        if made.users == in_use.basis && further.is_empty() {
             return Some(Difference::default());
         }
         let sides = [(&made.users, made.user_index.as_ref()?), (&in_use.basis, &in_use.user_index)];
         let mut index = self.index();
-        let changed = Vec::from_iter(index.changed_rows(made.users.revision)?.cloned());
+        let mut changed = index.rows_of(&further);
+        changed.extend(index.changed_rows(made.users.revision)?.cloned());
         let mut users: BTreeSet<u64> = changed.iter().map(user_in).collect();
-        for row in changed.iter().filter(|_| reach == Reach::Sharers) {
+        for row in changed.iter().filter(|_| reach != Reach::Changed) {
             let Description { phones, mails, .. } = row.description();
             users.extend(
                 index.catalogue().resembling(&Description { phones, mails, ..Description::default() }, SHARERS_MAX),

@@ -473,3 +473,35 @@ async fn people_who_share_a_number_need_no_new_phone_book() {
     let names = ["tel:+4930555011", "tel:+4930555022", "tel:+14255555101;ext=5101"].map(|number| book.name_of(number));
     assert_eq!((names, book.len()), ([Some("Udo / Ute"), Some("Eva / Ute"), None], 5));
 }
+
+#[tokio::test]
+async fn a_contact_who_shares_a_number_or_an_address_with_a_user_needs_no_new_phone_book() {
+    let list = node(&MemoryStore::new(), "a", &[], 1).await;
+    let add_user = async |name: &str, device: &str, mobile: &str| {
+        let mail = format!("{name}@fabrikam.com");
+        let person = Person { name: name.into(), mail, mobile: mobile.into(), ..Person::default() };
+        list.save(ListedUser { person, ..user(name, device) }, 0).await.unwrap();
+        list.rebuild().await;
+    };
+    let add_contact = async |name: &str, mail: &str, number: &str| {
+        let person = Person { name: name.into(), mail: mail.into(), ..Person::default() };
+        let contact = Contact { person, numbers: vec![number.into()], ..Contact::default() };
+        let bucket = ContactBucket { contacts: vec![ListedContact { id: name.into(), contact, uid: String::new() }] };
+        list.records().commit(&bucket_of(MANUAL_CONTACTS, name), 0, Default::default(), &bucket).await.unwrap();
+    };
+    let numbers = ["tel:+4930555011", "tel:+4930555022", "tel:+4930555033"];
+    let patched = || {
+        let book = list.make_phone_book(false).expect("it is patched");
+        (numbers.map(|number| book.name_of(number).unwrap_or_default()).join(", "), book.len())
+    };
+    add_user("anna", "5101", "+49 30 555011").await;
+    add_contact("Eva", "", "+49 30 555033").await;
+    list.phone_book();
+
+    add_contact("Ute", "", "+4930555011").await;
+    assert_eq!(patched(), ("anna / Ute, , Eva".into(), 3));
+    add_contact("Anna", "Anna@fabrikam.com", "+4930555022").await;
+    assert_eq!(patched(), ("anna / Ute, anna, Eva".into(), 3));
+    add_user("eva", "5102", "+49 30 555033").await;
+    assert_eq!(patched(), ("anna / Ute, anna, eva".into(), 3));
+}

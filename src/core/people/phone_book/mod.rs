@@ -24,6 +24,7 @@ pub use self::search::Search;
 use self::search::{Spelling, fold};
 use self::table::Table;
 pub use self::written_number::{contact_uri, uri_of_number};
+use super::user_index::user_hash;
 use super::user_list::{ListedUser, Person};
 use crate::numbers::tel::Tel;
 use crate::sort_order::first_page;
@@ -72,7 +73,7 @@ type Row<'b> = (&'b Table, usize);
 pub struct UserRow {
     /// The rows of the patch follow those of the base.
     row: u32,
-    /// See [`user_hash`](super::user_index::user_hash).
+    /// See [`user_hash`].
     pub hash: u64,
 }
 
@@ -141,6 +142,14 @@ impl PhoneBook {
     pub fn contact_of(&self, address_or_number: &str) -> Option<Contact> {
         let mut keys = address_key(address_or_number).into_iter().chain(number_key(address_or_number));
         keys.find_map(|key| self.row_of(&key)).map(|(table, at)| table.contact(at))
+    }
+
+    /// The hashes of users who have this number. If more than two people have it, some may be missing.
+    pub fn users_with(&self, number: &str) -> Vec<u64> {
+        let Some(key) = number_key(number) else { return Vec::new() };
+        let tables = [&*self.base, &self.patch.table].into_iter();
+        let people = tables.flat_map(|table| table.rows_of(hash_of(&key)).map(|at| table.columns(at)));
+        people.filter_map(|person| user_hash(person.sip)).collect()
     }
 
     /// The people with a SIP address: those of this department, of the following ones, and of the preceding ones.

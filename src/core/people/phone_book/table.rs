@@ -104,12 +104,16 @@ impl Table {
         Some(&self.shared_names[at].1)
     }
 
+    /// At most [`SHARERS_MAX`].
+    pub fn rows_of(&self, key: u64) -> impl Iterator<Item = usize> {
+        let from = self.keys.partition_point(|(candidate, _)| *candidate < key);
+        self.keys[from..].iter().take_while(move |(candidate, _)| *candidate == key).map(|(_, row)| *row as usize)
+    }
+
     /// `None`: no row has this key, or several.
     pub fn row_of(&self, key: u64) -> Option<usize> {
-        let from = self.keys.partition_point(|(candidate, _)| *candidate < key);
-        let mut rows = self.keys[from..].iter().take_while(|(candidate, _)| *candidate == key);
-        let (Some((_, row)), None) = (rows.next(), rows.next()) else { return None };
-        Some(*row as usize)
+        let mut rows = self.rows_of(key);
+        rows.next().filter(|_| rows.next().is_none())
     }
 
     /// The number of rows that come before this contact.
