@@ -116,6 +116,8 @@ def the_front_desk_has_the_call_backs_that_their_people_cannot_see(site: Site) -
     owes(anna, SECOND)
     presses(anna, "done", SECOND)
     owes(anna)
+    site.restart_with("")
+    until("she can reopen it after a restart", lambda: any(row["can_reopen"] for row in anna.page()["recent"]))
     presses(anna, "not-reached", SECOND)
     owes(anna, SECOND)
 

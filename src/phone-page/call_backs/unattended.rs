@@ -10,8 +10,9 @@ use std::time::Duration;
 use lyncpin_cluster::runtime::polls;
 use lyncpin_core::call_records::call_back::{CallBack, Owner};
 use lyncpin_core::people::access::PersonStatus;
-use lyncpin_core::people::person_id::PersonId;
+use lyncpin_core::people::person_id::{Address, PersonId};
 use lyncpin_core::people::user_profile::UserProfile;
+use lyncpin_node::actor::user_profile::PREFIX;
 use lyncpin_node::calls::call_back_key;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_people::accounts::account_book::AccountBook;
@@ -59,13 +60,21 @@ impl PhonePage {
         }
     }
 
-    /// Returns the keys of their records. One that has been closed stays among them, so that it can be reopened.
+    /// Returns the keys of their records. One that has been closed stays among them, so that it can be reopened. After a
+    /// restart, only those that the front desk has closed are known.
     fn find_unattended(&self, book: &AccountBook) -> BTreeSet<Arc<str>> {
-        let has_front_desk = !self.people.rights.front_desk().is_empty();
+        let front_desk = self.people.rights.front_desk();
+        let has_front_desk = !front_desk.is_empty();
+        let addresses = front_desk.iter().map(|key| Address::of(key.trim_start_matches(PREFIX)));
+        let at_front_desk = BTreeSet::from_iter(addresses.map(|address| self.people.registry.person_at(&address)));
+        let was_taken_over = |one: &CallBack| {
+            !one.owed_by.contains(&Owner::FrontDesk)
+                && one.settler.as_ref().is_some_and(|by| at_front_desk.contains(by))
+        };
         let former = self.call_backs.lock().unattended();
         let mut found = self.call_backs.lock().all();
         found.retain(|one| has_front_desk || one.message.is_some());
-        found.retain(|one| one.is_pending() || former.contains(&call_back_key(&one.call)));
+        found.retain(|one| one.is_pending() || was_taken_over(one) || former.contains(&call_back_key(&one.call)));
         if found.is_empty() {
             return BTreeSet::new();
         }
