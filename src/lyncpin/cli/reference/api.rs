@@ -38,7 +38,10 @@ fn add_operation(page: &mut Page, document: &Value, operation: &Value) {
     let parameters = elements(&operation["parameters"]).map(|parameter| {
         let parameter = resolved(document, parameter);
         let default = parameter["schema"].get("default").filter(|value| *value != "" && !value.is_null());
-        let default = code(&default.map(Value::to_string).unwrap_or_default());
+        let default = match default {
+            None if parameter["required"] == true && parameter["in"] == "query" => "required".to_owned(),
+            _ => code(&default.map(Value::to_string).unwrap_or_default()),
+        };
         [
             code(text(&parameter["name"])),
             text(&parameter["in"]).to_owned(),
