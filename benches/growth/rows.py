@@ -196,7 +196,9 @@ def accept_invitation(site: Company) -> Work:
 
 
 def new_account(site: Company) -> dict[str, str]:
-    return {"name": f"new{next(site.serial)}", "role": "user", "password": PASSWORD, "user": address(BEN)}
+    """Not for a person who acts in the rows, because further sign-ins would displace the first one."""
+    user = address(site.random.randrange(LYNC + 1, LYNC + site.people // 2))
+    return {"name": f"new{next(site.serial)}", "role": "user", "password": PASSWORD, "user": user}
 
 
 def added_account(site: Company) -> str:
