@@ -9,7 +9,7 @@ from simulated_site import processor_s
 
 WINDOW_S, IDLE_S = 0.1, 6.0
 # After a large change the nodes pause before they make the phone book, which belongs to the change.
-BULK_WINDOW_S = 1.0
+LARGE_CHANGE_WINDOW_S = 1.0
 # A window counts as idle with this share of a core more than the average of an idle site.
 NOISE_SHARE = 0.1
 SETTLES_WITHIN_S = 120.0
@@ -48,8 +48,8 @@ class Meter:
                 return
         raise SystemExit("the site does not become idle")
 
-    def measure(self, work: Callable[[], object], is_bulk: bool) -> Cost:
-        window_s = BULK_WINDOW_S if is_bulk else WINDOW_S
+    def measure(self, work: Callable[[], object], is_large_change: bool) -> Cost:
+        window_s = LARGE_CHANGE_WINDOW_S if is_large_change else WINDOW_S
         self.settle(window_s)
         before, began = self.used_s(), time.monotonic()
         work()
