@@ -47,7 +47,8 @@ def measure(people: int, only: str, rounds: int, seed: int) -> dict[str, Cost]:
         for row in ROWS:
             if re.search(only, row.name):
                 times = rounds if row.is_repeatable else 1
-                costs[row.name] = Cost.median([meter.measure(row.prepare(site), not row.is_repeatable) for _ in range(times)])
+                each = [meter.measure(row.prepare(site), not row.is_repeatable) for _ in range(times)]
+                costs[row.name] = Cost.median(each)
         site.expect_running()
         return costs
 
