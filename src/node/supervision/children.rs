@@ -117,6 +117,10 @@ impl<K: Key> Children<K> {
         self.index.len()
     }
 
+    pub fn has(&self, key: &K) -> bool {
+        self.index.contains_key(key)
+    }
+
     pub fn start(&mut self, key: K, executor: u16) -> Result<Launch<K>, NotStarted> {
         if self.is_stopping {
             return Err(NotStarted::Stopping);

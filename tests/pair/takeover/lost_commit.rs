@@ -1,14 +1,15 @@
-//! A drain changes the leader, which can lose a commit. A session that restarted for it would lose that commit's events.
+//! A session whose commit is lost with the leader, or gets no answer from slow disks.
 
 use std::future::pending;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 
 use lyncpin_config::Config;
 use lyncpin_core::people::user_index::{Appearance, UserIndex};
+use lyncpin_core::session::input::Retire;
 use lyncpin_http::feature::session_config::session_config;
-use lyncpin_lab::client::{FrontEnd, FrontEndOptions};
+use lyncpin_lab::client::{FrontEnd, FrontEndOptions, RccUser};
 use lyncpin_node::actor::flow;
+use lyncpin_node::actor::messages::SessionNotice;
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::node::links::Links;
 use lyncpin_node::actor::session::start;
@@ -16,21 +17,24 @@ use lyncpin_node::clock::Clock;
 use lyncpin_node::store::{
     Command, CommitError, FencedStore, Member, MemoryStore, Pending, Record, Records, Reply, Watch,
 };
-use lyncpin_node::supervision::dynamic::Executor;
+use lyncpin_node::supervision::child::StopSignal;
+use lyncpin_node::supervision::dynamic::{DynamicSupervisor, Executor};
+use lyncpin_protocol::id::SessionId;
+use parking_lot::Mutex;
 
 use crate::support::pair::{account, run, until};
 
-/// A store whose leader can be lost before it has applied the next command.
+/// A store that can fail to apply the next command.
 #[derive(Default)]
-struct ChangingLeader {
+struct FailingStore {
     memory: MemoryStore,
-    loses_next: AtomicBool,
+    next_error: Mutex<Option<CommitError>>,
 }
 
-impl FencedStore for ChangingLeader {
+impl FencedStore for FailingStore {
     fn propose(&self, command: Command) -> Pending<Reply> {
-        if self.loses_next.swap(false, Ordering::Relaxed) {
-            return Pending::ready(Err(CommitError::Lost));
+        if let Some(error) = self.next_error.lock().take() {
+            return Pending::ready(Err(error));
         }
         self.memory.propose(command)
     }
@@ -64,17 +68,25 @@ impl FencedStore for ChangingLeader {
     }
 }
 
-#[test]
-fn a_session_repeats_a_commit_that_was_lost_with_the_leader() {
-    run(async {
-        let store = Arc::new(ChangingLeader::default());
+/// A node with one session. Its supervisor does not run yet.
+struct Site {
+    store: Arc<FailingStore>,
+    node: Arc<Node>,
+    supervisor: DynamicSupervisor<SessionId>,
+    user: RccUser,
+    _front_end: FrontEnd,
+}
+
+impl Site {
+    async fn start() -> Self {
+        let store = Arc::new(FailingStore::default());
         let records = Records::join(store.clone(), "node1").await.unwrap();
         let account = account(0);
         let users = UserIndex::new([Appearance::new(account.user.as_str(), account.line.as_str(), "5101")]).unwrap();
         let config = Arc::new(session_config(&Config::default(), Arc::new(users), Default::default(), 5060));
         let links = Links::new([("cm1".to_owned(), None)]).unwrap();
         let node = Arc::new(Node::new(config, Clock::start(), records, links, Arc::new(|_| Box::pin(pending()))));
-        start::install_supervisor(&node, vec![Executor::Local]);
+        let supervisor = start::install_supervisor(&node, vec![Executor::Local]);
 
         let address = ([127, 0, 0, 1], 5060).into();
         let (near, far) = tokio::io::duplex(65_536);
@@ -87,10 +99,33 @@ fn a_session_repeats_a_commit_that_was_lost_with_the_leader() {
             _ = user.sign_in() => {}
             () = until("the dialog exists", || user.remote_tag().is_some()) => {}
         }
+        Self { store, node, supervisor, user, _front_end: front_end }
+    }
+}
 
-        store.loses_next.store(true, Ordering::Relaxed);
-        user.refresh().await.unwrap();
-        assert!(!store.loses_next.load(Ordering::Relaxed), "a refresh needs a commit");
-        assert_eq!(node.counters.value("session", "not_committed"), 0);
+/// Every drain changes the leader. A session that restarted for it would lose that commit's events.
+#[test]
+fn a_session_repeats_a_commit_that_was_lost_with_the_leader() {
+    run(async {
+        let site = Site::start().await;
+        *site.store.next_error.lock() = Some(CommitError::Lost);
+        site.user.refresh().await.unwrap();
+        assert!(site.store.next_error.lock().is_none(), "a refresh needs a commit");
+        assert_eq!(site.node.counters.value("session", "not_committed"), 0);
+    });
+}
+
+#[test]
+fn a_session_starts_again_without_a_request_even_if_its_supervisor_is_slow() {
+    run(async {
+        let site = Site::start().await;
+        site.user.refresh().await.unwrap();
+        *site.store.next_error.lock() = Some(CommitError::TimedOut);
+        site.node.routes.notify_all(&SessionNotice::End(Retire::Superseded));
+        until("it has stopped", || site.node.counters.value("session", "not_committed") == 1).await;
+
+        let (_keeps_running, stop) = StopSignal::new();
+        actix::spawn(site.supervisor.clone().run(stop));
+        until("it runs again", || site.node.routes.sessions_count() == 1).await;
     });
 }

@@ -334,6 +334,8 @@ pub fn respond(node: &Node, flow: FlowId, response: &Message) {
 
 /// Interval between two checks for a quorum.
 const QUORUM_POLL_MS: u64 = 50;
+/// Interval between two checks whether the supervisor has handled the exit of the former actor.
+const EXIT_POLL_MS: u64 = 5;
 
 /// Waits until the state of the record is known, then starts the session if this node still owns it. The request that
 /// it was handling is routed again to the current owner. If the record already contains the request, it counts as a
@@ -354,6 +356,11 @@ async fn resume_when_known(node: &Arc<Node>, id: &SessionId, at_work: Option<(Fl
         if error == CommitError::Closed {
             break;
         }
+    }
+    // A start has no effect while the supervisor still has the former actor. The session would then show no call until
+    // its client's next request.
+    while node.sessions.get().is_some_and(|sessions| sessions.has_child(id)) && node.routes.session(id).is_none() {
+        tokio::time::sleep(Duration::from_millis(EXIT_POLL_MS)).await;
     }
     let is_ours = node.records.owner_of(&record::key(id)) == Some(node.records.incarnation());
     if !is_ours {

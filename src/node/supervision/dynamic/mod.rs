@@ -178,6 +178,11 @@ impl<K: Key> DynamicSupervisor<K> {
         self.children().kill(key)
     }
 
+    /// Also true for a child that waits for a restart, and for one whose exit is not handled yet.
+    pub(crate) fn has_child(&self, key: &K) -> bool {
+        self.children().has(key)
+    }
+
     /// Includes children that wait for a restart.
     pub fn children_count(&self) -> usize {
         self.children().len()
