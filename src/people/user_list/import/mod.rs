@@ -214,10 +214,9 @@ async fn import(
 }
 
 /// Why the users of this file are not entered.
-fn objection(Plan { view, obstacle, has_disabled_rows, .. }: &Plan, replace: bool) -> Option<String> {
-    // Such a file may be imported again, when its people are removed already.
-    let is_of_leavers = view.removed > 0 || (*has_disabled_rows && view.faults == 0);
-    if view.users == 0 && (replace || !is_of_leavers) {
+fn objection(Plan { view, obstacle, .. }: &Plan, replace: bool) -> Option<String> {
+    // A file may have only disabled people.
+    if view.users == 0 && (replace || view.removed == 0) {
         let first = view.problems.first().map(|first| format!(": {}; {}", first.message, first.remedy));
         return Some(format!("the file has no valid user{}", first.unwrap_or_default()));
     }

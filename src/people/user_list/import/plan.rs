@@ -58,7 +58,6 @@ pub struct Plan {
     /// The entries that its users have afterwards.
     pub users: Vec<ListedUser>,
     pub view: ImportView,
-    pub has_disabled_rows: bool,
     pub manual_after: usize,
     /// Why it must not be carried out: the users do not fit into memory, or people would be removed by accident.
     pub obstacle: Option<Diagnostic>,
@@ -174,7 +173,6 @@ impl Plan {
     ) -> Self {
         let results = sides.compare(&rows, answered);
         let valid = rows.iter().filter(|row| !row.is_disabled && !row.is_skipped()).count();
-        let has_disabled_rows = rows.iter().any(|row| row.is_disabled);
         diagnostics.extend(sides.moves_by_name(&results, &rows));
         diagnostics.extend(sides.misplaced_ids_warning());
         let (extent, misplaced_lines) = (sides.extent, mem::take(&mut sides.misplaced_lines));
@@ -198,7 +196,7 @@ impl Plan {
         diff.diagnostics.extend(terms.users.and_then(|feature| ending_accounts(feature, &diff.leavers)));
         let removed = mem::take(&mut diff.leavers);
         let blocked = blocked_after(list, &removed);
-        Self { employee_ids: employee_ids.into(), blocked, removed, has_disabled_rows, ..diff.finish(valid, extent) }
+        Self { employee_ids: employee_ids.into(), blocked, removed, ..diff.finish(valid, extent) }
     }
 }
 

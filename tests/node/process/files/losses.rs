@@ -77,16 +77,6 @@ fn a_contacts_file_that_loses_most_people_is_held_back_too() {
 }
 
 #[test]
-fn a_file_of_leavers_can_be_imported_again() {
-    let node = start("", &[]);
-    let file = |enabled: bool| format!("name,device,mail,enabled\nXia Xu,5150,xia@contoso.com,{enabled}\n");
-    assert_reply(import(&node, "users.csv", file(true), &[]), true, &["1 new"]);
-    assert_reply(import(&node, "users.csv", file(false), &[]), true, &["1 to remove"]);
-    assert_reply(import(&node, "users.csv", file(false), &[]), true, &["0 new"]);
-    assert_eq!(users(&node), 0);
-}
-
-#[test]
 fn a_short_file_replaces_the_entered_users_only_if_that_is_accepted() {
     let node = start("", &[]);
     assert_reply(import(&node, "users.csv", table(40), &[]), true, &["40 new"]);
