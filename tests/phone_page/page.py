@@ -232,7 +232,10 @@ class Page(Browser):
 
 
 class Firefox(Page):
-    """Only at a desk, and without the steps that need Chromium's developer tools."""
+    """Only at a desk, and without the steps that need Chromium's developer tools.
+
+    A script that imports one of the page's modules gets a new copy here, without the page's state.
+    """
 
     def __init__(self) -> None:
         preferences = {"permissions.default.desktop-notification": 1, "alerts.useSystemBackend": False}

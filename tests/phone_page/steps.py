@@ -173,8 +173,9 @@ class Steps:
         office.phone_is(GRACE, "held")
         page.has(f"{since} > {answered_ms}")
         # A page that is loaded later has only this time.
-        held_ms = "(await import('/page/phone_actions.js')).shown.phone.calls[0].held_since_ms"
-        page.has(f"{since} === {held_ms}")
+        token = page.run("return (await import('/page/phone_api.js')).token()")
+        [held] = exchange("GET", f"{PAGE}/api/v1/phone", token=token)[1]["calls"]
+        page.has(since, held["held_since_ms"])
         page.use("[data-do=resume]:focus", ALT + "h")
         page.has(since, answered_ms)
         page.use("[data-do=digits]", ALT + "k")
