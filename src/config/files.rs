@@ -22,6 +22,7 @@ use std::sync::mpsc::sync_channel;
 use std::time::{Duration, Instant, SystemTime};
 
 use parking_lot::{Condvar, Mutex};
+use rustix::io::Errno;
 
 /// After this time, a read counts as unanswered.
 pub const READ_TIMEOUT: Duration = Duration::from_secs(2);
@@ -178,8 +179,8 @@ impl KnownFile {
             None => {
                 let has_hanging_neighbour = unanswered().iter().any(|other| other.parent() == path.parent());
                 let timeout = if has_hanging_neighbour { NEIGHBOUR_TIMEOUT } else { READ_TIMEOUT };
-                let reusable = if access == Access::ReadIfChanged { self.last.clone() } else { None };
-                spawn_pending(path, timeout, move |path| fetch_and_store(path, reusable))?;
+                let last = self.last.clone();
+                spawn_pending(path, timeout, move |path| fetch_and_store(path, access, last))?;
                 *self.running.insert((Instant::now(), timeout))
             }
         };
@@ -229,9 +230,9 @@ pub fn forget(path: &Path) {
     }
 }
 
-fn fetch_and_store(path: &Path, reusable: Option<Arc<Answer>>) {
+fn fetch_and_store(path: &Path, access: Access, last: Option<Arc<Answer>>) {
     let began_at = Instant::now();
-    let answer = fetch(path, reusable);
+    let answer = fetch(path, access, last);
     let is_slow = began_at.elapsed() > SERVING_WAIT;
     if let Some(file) = FILES.lock().get_mut(path) {
         *file = KnownFile { last: Some(answer), running: None, finished_count: file.finished_count + 1, is_slow };
@@ -240,17 +241,21 @@ fn fetch_and_store(path: &Path, reusable: Option<Arc<Answer>>) {
 }
 
 /// It opens the file in any case, because the kernel may answer `stat` from its cache while the server hangs.
-fn fetch(path: &Path, reusable: Option<Arc<Answer>>) -> Arc<Answer> {
+fn fetch(path: &Path, access: Access, last: Option<Arc<Answer>>) -> Arc<Answer> {
     let stamp = stamp_directly(path);
-    if let Some(last) = reusable
-        && last.content.is_ok()
-        && last.stamp.as_ref().ok() == stamp.as_ref().ok()
+    let unchanged = last.filter(|last| last.content.is_ok() && last.stamp.as_ref().ok() == stamp.as_ref().ok());
+    if access == Access::ReadIfChanged
+        && let Some(last) = unchanged
     {
         drop(File::open(path));
         return last;
     }
     let length = stamp.as_ref().map_or(0, |(_, length)| *length);
-    Arc::new(Answer { stamp, content: content_to_keep(path, length) })
+    match (content_to_keep(path, length), unchanged) {
+        // An operator's token must work when the process has no descriptor left. The stamp needs none.
+        (Err(error), Some(last)) if matches!(Errno::from_io_error(&error), Some(Errno::MFILE | Errno::NFILE)) => last,
+        (content, _) => Arc::new(Answer { stamp, content }),
+    }
 }
 
 fn content_to_keep(path: &Path, length: u64) -> io::Result<Option<Vec<u8>>> {

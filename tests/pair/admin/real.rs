@@ -238,6 +238,11 @@ fn a_broken_users_file_is_no_obstacle_to_an_upgrade() {
     });
 }
 
+fn limit_files(pid: u32, files: usize) {
+    let command = ["--pid".to_owned(), pid.to_string(), format!("--nofile={files}:")];
+    assert!(std::process::Command::new("prlimit").args(command).status().unwrap().success());
+}
+
 /// Regression: in two of four runs the node's API could not report this, because it accepted no connections.
 #[test]
 fn a_node_without_file_descriptors_reports_it_and_still_answers_its_operator() {
@@ -245,12 +250,8 @@ fn a_node_without_file_descriptors_reports_it_and_still_answers_its_operator() {
         let mut pair = Pair::start(2).await;
         let users = signed_in(&mut pair, 2).await;
         let pid = pair.pid(1);
-        let limit = |files: usize| {
-            let command = ["--pid".to_owned(), pid.to_string(), format!("--nofile={files}:")];
-            assert!(std::process::Command::new("prlimit").args(command).status().unwrap().success());
-        };
         let open = std::fs::read_dir(format!("/proc/{pid}/fd")).unwrap().count();
-        limit(open + 1);
+        limit_files(pid, open + 1);
         let is_reported = |page: &str, words: &str| pair.page(1, page).is_ok_and(|page| page.text.contains(words));
         until("it is not ready", || is_reported("/readyz", "no file descriptor")).await;
         // Operators with open connections do not lock others out.
@@ -265,8 +266,31 @@ fn a_node_without_file_descriptors_reports_it_and_still_answers_its_operator() {
         for user in &users {
             user.refresh().await.expect("who is connected is served");
         }
-        limit(4_096);
+        limit_files(pid, 4_096);
         until("it is ready again", || pair.page(1, "/readyz").is_ok_and(|page| page.status == 200)).await;
+        pair.stop();
+    });
+}
+
+#[test]
+fn a_node_that_cannot_open_the_file_of_its_token_accepts_it_until_it_is_replaced() {
+    run(async {
+        let pair = Pair::start(2).await;
+        // It keeps its connection.
+        let agent = ureq::Agent::from(ureq::Agent::config_builder().http_status_as_error(false).proxy(None).build());
+        let status = || {
+            let request = agent.get(format!("http://{}/api/v1/me", pair.admin_address(1)));
+            let mut response = request.header("authorization", format!("Bearer {}", http::TOKEN)).call().unwrap();
+            response.body_mut().read_to_string().unwrap();
+            response.status()
+        };
+        assert_eq!(status(), 200);
+        limit_files(pair.pid(1), 3);
+        assert_eq!(status(), 200);
+        std::fs::write(pair.folder().join("admin-token"), "another long enough token").unwrap();
+        until("the former token has ended", || status() == 401).await;
+        limit_files(pair.pid(1), 4_096);
+        http::write_token(pair.folder());
         pair.stop();
     });
 }
