@@ -88,6 +88,8 @@ async fn the_persons_own_client_and_the_gateway_publish_side_by_side() {
     client.until_published(6_500).await;
     let _sipe = Sipe::start(&pool, "alice@contoso.com", "sip:bob@contoso.com");
     WAIT_FOR_POOL.until("both are registered", || pool.endpoints(ALICE) == 2).await;
+    // If its first publication meets a later one, it publishes that availability again, without the text.
+    WAIT_FOR_POOL.until("the client has published", || pool.seen(ALICE) == presence(3_500, "")).await;
     for (availability, text) in [(3_500, "Available"), (6_500, "On Phone"), (15_500, "At Lunch")] {
         client.publish(availability, text).await;
         client.until_published(availability).await;
