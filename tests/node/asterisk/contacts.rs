@@ -2,7 +2,7 @@
 
 use lyncpin_lab::client::Phase::{Alerting, Held, Initiated, Talking};
 
-use super::rig::{Wanted, done, with, with_all};
+use super::rig::{Wanted, done, refused, with, with_all};
 use crate::support::wait::until;
 
 #[test]
@@ -96,8 +96,12 @@ fn a_call_from_the_client_does_not_follow_the_phones_own_forwarding() {
         for user in [ann, by_uri] {
             user.at_phone(&format!("forward {}", bob.phone));
             let number = user.customer().number;
-            let call = done(user.make_call(&format!("tel:{number}")).await);
-            until("the call has ended", || user.view().has_ended(&call)).await;
+            let reply = user.make_call(&format!("tel:{number}")).await.unwrap();
+            // Asterisk may report the call's failure before its channel.
+            match reply.call() {
+                Some(made) => until("the call has ended", || user.view().has_ended(&made.call)).await,
+                None => assert_eq!(refused(Ok(reply)), "callingDeviceOutOfService"),
+            }
             // This call is later than any that the forwarding could have caused.
             let probe = done(bob.make_call(&format!("tel:{}", bob.customer().number)).await);
             bob.shows_one(Talking).await;
