@@ -154,8 +154,9 @@ def renewal_with_a_password(site: Site) -> None:
     add(site, "Anna", "5101")
     anna = person_at(open_page("5101"), "Anna")
     first_end_ms = ends_ms(anna)
-    # An unused sign-in ends after three days. The node stores its use beside the favourite.
-    for day in range(2, 15, 2):
+    # An unused sign-in ends after three days. No request waits until its use is stored, so a stop may lose one day's use.
+    # The favourite gives the node time for it.
+    for day in range(1, 15):
         site.skip_days(day)
         anna.is_at("5101")
         anna.page("POST", "/command", {"do": "add_favourite", "number": f"52{day:02}"})
