@@ -46,6 +46,14 @@ pub(super) struct Lists {
     version: Option<u64>,
 }
 
+/// If contacts share the number, this has only their company or their names.
+fn contact_or_sharers(book: &PhoneBook, address_or_number: &str) -> Option<Contact> {
+    book.contact_of(address_or_number).or_else(|| {
+        let name = book.name_of(address_or_number)?.to_owned();
+        Some(Contact { person: Person { name, ..Person::default() }, ..Contact::default() })
+    })
+}
+
 impl Lists {
     /// Returns the person's row, and notes what its updates need.
     fn row(&mut self, phones: &PhonePage, favourite: Option<String>, contact: Contact) -> ColleagueView {
@@ -88,8 +96,8 @@ impl Lists {
         let record = phones.record(user);
         self.chosen = record.chosen;
         for id in record.favourites {
-            let contact =
-                book.contact_of(&id).or_else(|| book.contact_of(&phones.shown_number(user, &id, Source::Person)?));
+            let contact = contact_or_sharers(book, &id)
+                .or_else(|| contact_or_sharers(book, &phones.shown_number(user, &id, Source::Person)?));
             let mut row = self.row(phones, Some(id), contact.unwrap_or_default());
             row.name = record.contacts.get(&row.id).cloned().unwrap_or(row.name);
             self.view.favourites.push(row);

@@ -4,6 +4,7 @@ pub mod access;
 pub mod api_token;
 pub mod appearance;
 pub mod centre;
+pub mod generated_address;
 pub mod lync_presence;
 pub mod nearest;
 pub mod person_id;

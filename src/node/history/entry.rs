@@ -2,6 +2,7 @@
 
 use std::cell::RefCell;
 
+use lyncpin_core::people::generated_address::any_text_has;
 use lyncpin_core::people::phone_book::Search;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -169,7 +170,7 @@ impl Filter {
     }
 
     fn finds_text(&self, texts: [&str; 3]) -> bool {
-        texts.iter().any(|text| text.to_lowercase().contains(&self.query.like))
+        texts.iter().any(|text| any_text_has(&text.to_lowercase(), &self.query.like))
     }
 
     fn finds_name(&self, name: &str) -> bool {
@@ -177,7 +178,7 @@ impl Filter {
     }
 
     fn finds_person(&self, person: &Tenure) -> bool {
-        person.user.contains(&self.query.like) || self.finds_name(&person.name)
+        any_text_has(&person.user, &self.query.like) || self.finds_name(&person.name)
     }
 
     /// Whether a person fits who has had this address at any time.

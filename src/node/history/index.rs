@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::hash::BuildHasher;
 use std::io;
 
+use lyncpin_core::people::generated_address::any_text_has;
 use lyncpin_core::people::phone_book::sort_key;
 use lyncpin_core::people::user_index::user_hash;
 use serde::Deserialize;
@@ -126,7 +127,7 @@ impl Index {
         let query = &filter.query;
         let candidates = LazyCell::new(|| filter.people.borrow().candidates(filter.names.as_ref()));
         let may_fit = |Subject { user, user_hash, texts, name_key }: &Subject| {
-            texts.contains(&query.like)
+            any_text_has(texts, &query.like)
                 || filter.names.as_ref().is_some_and(|names| names.finds_name_key(name_key))
                 || (user_hash.is_some_and(|hash| candidates.contains(&hash)) && filter.finds_person_at(user))
         };

@@ -1,9 +1,9 @@
 //! Describes the outcome of a restore.
 
+use lyncpin_core::people::generated_address::is_generated;
 use lyncpin_core::people::person_id::Address;
 use lyncpin_core::restore::Tally;
 use lyncpin_http::Done;
-use lyncpin_people::files::is_generated;
 use lyncpin_protocol::sip::transaction::fingerprint;
 use lyncpin_protocol::text::counted;
 

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::mem::{DropGuard, take};
 use std::sync::Arc;
 
+use lyncpin_core::people::generated_address::is_generated;
 use lyncpin_core::people::person_id::Address;
 use lyncpin_core::restore::Skip;
 use lyncpin_http::ApiError;
@@ -16,7 +17,6 @@ use lyncpin_node::store::removals::{self, Removals};
 use lyncpin_node::store::{Record, Records};
 use lyncpin_people::accounts::account_book::AccountBook;
 use lyncpin_people::accounts::records::{Parts, SiteAccounts};
-use lyncpin_people::files::is_generated;
 use lyncpin_people::registry::records::PersonRegistry;
 use lyncpin_people::user_list::UserList;
 

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use lyncpin_core::numbers::dial_plan::DialPlan;
+use lyncpin_core::people::generated_address::{GENERATED, is_generated};
 use lyncpin_core::people::phone_book::uri_of_number;
 use lyncpin_core::people::user_index::{Appearance, user_hash};
 use lyncpin_protocol::sip::transaction::fingerprint;
@@ -10,8 +11,6 @@ use lyncpin_protocol::sip::transaction::fingerprint;
 use super::phone::bare_number;
 use super::table::folded;
 
-/// Ends each generated address. No real domain can have this name (RFC 6761 §6.4).
-const GENERATED: &str = "@lyncpin.invalid";
 /// Letters of the name in a generated address.
 const NAME_LETTERS_MAX: usize = 16;
 /// Letters of the hash that follows them.
@@ -35,10 +34,6 @@ pub fn unused_address(name: &str, entry: &Appearance, taken: &mut BTreeSet<u64>)
         }
         hash = hash.wrapping_add(taken.len() as u64);
     }
-}
-
-pub fn is_generated(address: &str) -> bool {
-    address.ends_with(GENERATED)
 }
 
 /// Turns a plain number into a Line URI. An empty line becomes the phone's number, if its name is one.

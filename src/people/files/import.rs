@@ -6,13 +6,14 @@ use std::sync::Arc;
 
 use lyncpin_config::{Diagnostic, Encoding, sort};
 use lyncpin_core::numbers::dial_plan::DialPlan;
+use lyncpin_core::people::generated_address::is_generated;
 use lyncpin_core::people::user_index::{Appearance, user_hash};
 use lyncpin_core::people::user_list::{ListedUser, Person};
 use lyncpin_protocol::sip::transaction::fingerprint;
 use serde::{Deserialize, Serialize};
 
 use super::columns::SIP;
-use super::completion::{complete_line, is_generated, unused_address};
+use super::completion::{complete_line, unused_address};
 use super::import_columns::{ColumnChoice, ImportTable};
 use super::load::{DIAGNOSTICS_MAX, FAULTS_MAX, from_bytes, remedy_for_too_many, too_many_faults, whole};
 use super::row::{Absent, Place, Row};

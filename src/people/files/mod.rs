@@ -48,7 +48,7 @@ pub use lyncpin_node::memory_limit::MemoryLimit;
 pub use lyncpin_protocol::text::csv_cell;
 
 pub use columns::{LINE_COLUMN, SIP_COLUMN};
-pub use completion::{complete_line, is_generated, unused_address};
+pub use completion::{complete_line, unused_address};
 pub(crate) use contacts::{
     ContactColumns, FileContact, FileContacts, NATIONAL_DIGITS_MIN, NUMBERS_MAX, Purpose, before_pin, complete_person,
     import_contacts,

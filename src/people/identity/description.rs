@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use icu_normalizer::ComposingNormalizerBorrowed;
+use lyncpin_core::people::generated_address::is_generated;
 use lyncpin_core::people::person_id::Address;
 use lyncpin_core::people::user_index::Appearance;
 use lyncpin_core::people::user_list::{ListedUser, Person};
@@ -12,7 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use super::are_readings_of_one_name;
 use super::name_words::{are_incomparable, has_lost_letters_of, name_words, share_a_word};
-use crate::files::{is_generated, is_no_name};
+use crate::files::is_no_name;
 
 /// Names, mail addresses or phones in one description.
 const FACTS_MAX: usize = 32;

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use lyncpin_core::people::access::{AccountStatus, Action, Credential, PersonStatus, decide};
+use lyncpin_core::people::generated_address::is_generated;
 use lyncpin_core::people::person_id::Address;
 use lyncpin_core::people::user_list::{ListedUser, Source};
 use lyncpin_http::auth::identity::{hashed_token, token_naming, user_of_token};
@@ -18,7 +19,6 @@ use super::machine::{AddressRecord, Invitation};
 use crate::accounts::account_book::{Account, AccountBook, account_name};
 use crate::accounts::phone_access::error_code_for_page;
 use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode};
-use crate::files::is_generated;
 use crate::user_list::source_rows;
 
 const TOKEN_PREFIX: &str = "lyncpin-invitation-";

@@ -9,6 +9,7 @@
 
 use std::collections::BTreeMap;
 
+use lyncpin_core::people::generated_address::is_generated;
 use lyncpin_core::people::person_id::{Address, PersonId};
 use lyncpin_core::people::user_list::Source;
 
@@ -16,7 +17,6 @@ use super::machine::{RegisteredPerson, State};
 use super::moves::{Decision, Draft};
 use super::review::Context;
 use super::scope::Scope;
-use crate::files::is_generated;
 use crate::identity::{
     Description, Extent, IdentityConflict, InheritedData, MatchResult, Person, Resemblances, Rows, WithoutRow, compare,
 };

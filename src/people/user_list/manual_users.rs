@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use lyncpin_config::Diagnostic;
+use lyncpin_core::people::generated_address::is_generated;
 use lyncpin_core::people::person_id::Address;
 use lyncpin_core::people::user_index::{Appearance, FIELD_BYTES_MAX, Fault, USERS_MAX, address_of_record, user_hash};
 use lyncpin_core::people::user_list::{ListedUser, Source};
@@ -14,7 +15,7 @@ use lyncpin_node::store::{CommitError, CommitRefused, Record, Records, part_of};
 
 use super::records::{MANUAL, ManualUser, OutlineOfUser, manual_key, stable_hash};
 use super::{Difference, FaultyUser, UserList, UserRefused, source_rows};
-use crate::files::{is_generated, unlinked_system, unused_address};
+use crate::files::{unlinked_system, unused_address};
 use crate::identity::Description;
 
 pub const ID_BYTES_MAX: usize = 200;

@@ -3,6 +3,7 @@
 mod domain;
 mod guesses;
 mod local_accounts;
+mod names;
 mod old_backup;
 mod other_domains;
 mod own_phone;

@@ -7,6 +7,7 @@ use super::search::{Spelling, fold};
 use super::sharers::{self, SHARERS_MAX, Sharer};
 use super::{Columns, Contact, UserRow, hash_of};
 use crate::numbers::tel::Tel;
+use crate::people::generated_address::is_generated;
 use crate::people::text_rows::TextRows;
 use crate::people::user_index::user_hash;
 use crate::people::user_list::Person;
@@ -161,7 +162,7 @@ fn display_name(contact: &Contact) -> &str {
 /// All texts by which a person can be found, after a blank.
 fn folded(contact: &Contact) -> String {
     let Person { name, department, title, mail, .. } = &contact.person;
-    let sip = contact.sip.trim_start_matches("sip:");
+    let sip = if is_generated(&contact.sip) { "" } else { contact.sip.trim_start_matches("sip:") };
     let mail = if mail.eq_ignore_ascii_case(sip) { "" } else { mail };
     let mut text = String::new();
     for part in [name, department, title, sip, mail].into_iter().filter(|part| !part.is_empty()) {

@@ -5,6 +5,7 @@ use std::collections::HashMap;
 use std::ops::Deref;
 
 use lyncpin_core::numbers::device::is_address;
+use lyncpin_core::people::generated_address::{any_text_has, is_generated};
 use lyncpin_core::people::phone_book::{PhoneBook, sort_key};
 use lyncpin_core::session::Session;
 use lyncpin_core::session::call::Call;
@@ -14,7 +15,6 @@ use lyncpin_node::actor::node::refusals::RefusedPhone;
 use lyncpin_node::actor::record;
 use lyncpin_node::store::Loaded;
 use lyncpin_node::trace::{masked, masked_head};
-use lyncpin_people::files::is_generated;
 use lyncpin_people::phone_book::phone_states::SessionSummary;
 use lyncpin_protocol::id::SessionId;
 
@@ -61,7 +61,7 @@ impl NodeBackend {
         let records = &self.node.records;
         let book = self.features.users.list.phone_book_at_hand();
         let sessions = self.features.users.states.sessions(records);
-        let found = sessions.iter().filter(|(_, session)| session.searched.contains(&like));
+        let found = sessions.iter().filter(|(_, session)| any_text_has(&session.searched, &like));
         let names = LazyCell::new(|| HashMap::from_iter(book.user_places()));
         let places = found.map(|(key, session)| {
             (order.map(|order| order.place(self.session_key(key, session, order.column, &names))), &session.sip, key)

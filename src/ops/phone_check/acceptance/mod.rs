@@ -11,6 +11,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use lyncpin_config::Cti;
+use lyncpin_core::people::generated_address::is_generated;
 use lyncpin_core::people::user_index::Appearance;
 use lyncpin_http::feature::{Context, Feature};
 use lyncpin_http::{ApiError, Done, Trouble};
@@ -19,7 +20,6 @@ use lyncpin_node::actor::user_profile::choice;
 use lyncpin_node::actor::worker_threads::WorkerThreads;
 use lyncpin_node::runtime::spawn_task;
 use lyncpin_node::supervision::spec::ChildSpec;
-use lyncpin_people::files::is_generated;
 use lyncpin_protocol::text::counted;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};

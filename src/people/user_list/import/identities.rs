@@ -5,6 +5,7 @@ use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use lyncpin_config::Diagnostic;
+use lyncpin_core::people::generated_address::is_generated;
 use lyncpin_core::people::person_id::Address;
 use lyncpin_core::people::user_index::user_hash;
 use lyncpin_core::people::user_list::{ListedUser, Source};
@@ -12,7 +13,7 @@ use lyncpin_protocol::text::counted;
 
 use super::plan::key;
 use super::present_list::PresentList;
-use crate::files::{ImportedRow, is_generated, unused_address};
+use crate::files::{ImportedRow, unused_address};
 use crate::identity::{
     Answer, Comparison, Description, Extent, IdentityConflict, InheritedData, Key, MatchResult, Person, Resemblances,
     Rows, WithoutRow, compare, remove_misplaced_ids,

@@ -10,6 +10,7 @@ use std::sync::Arc;
 use lyncpin_config::Diagnostic;
 use lyncpin_core::numbers::dial_plan::DialPlan;
 use lyncpin_core::numbers::tel::Tel;
+use lyncpin_core::people::generated_address::is_generated;
 use lyncpin_core::people::person_id::Address;
 use lyncpin_core::people::user_index::user_hash;
 use lyncpin_core::people::user_list::{ListedUser, Person, Source};
@@ -21,8 +22,7 @@ use super::identities::{Identities, Sides};
 use super::present_list::PresentList;
 use super::{blocked_after, keep_blocked, keep_out};
 use crate::files::{
-    Absent, Appearance, CUT_OFF, ImportRules, ImportedRow, Loss, USERS_LOST, complete_line, import_rows, is_generated,
-    word_for_phone,
+    Absent, Appearance, CUT_OFF, ImportRules, ImportedRow, Loss, USERS_LOST, complete_line, import_rows, word_for_phone,
 };
 use crate::identity::{Answer, AnswerError, Answers, Description, Extent, IdentityConflict, first_names};
 use crate::user_list::feature::Users;

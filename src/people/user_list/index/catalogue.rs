@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use lyncpin_core::people::generated_address::any_text_has;
 use lyncpin_core::people::phone_book::{Search, sort_key};
 use lyncpin_core::people::user_list::{ListedUser, Source};
 
@@ -61,7 +62,7 @@ impl RowSummary {
 
     /// `like`: in lower case. Names are found as in the phone book: `weiss zoe` finds "Weiß, Zoë".
     pub fn is_like(&self, like: &str, names: &Search) -> bool {
-        self.texts.contains(like) || names.finds_name_key(&self.name_key)
+        any_text_has(&self.texts, like) || names.finds_name_key(&self.name_key)
     }
 
     /// Its value in a column, in the form in which it is compared.

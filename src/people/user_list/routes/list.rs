@@ -8,6 +8,7 @@ use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
 use lyncpin_core::numbers::dial_plan::DialPlan;
 use lyncpin_core::people::access::Role;
+use lyncpin_core::people::generated_address::is_generated;
 use lyncpin_core::people::person_id::Address;
 use lyncpin_core::people::user_list::{ListedUser, PERSON_CHARS_MAX, Person, Source};
 use lyncpin_core::sort_order::SortOrder;
@@ -24,7 +25,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::routes;
 
-use crate::files::{Appearance, complete_line, faults_of, is_generated, visible};
+use crate::files::{Appearance, complete_line, faults_of, visible};
 use crate::identity::Description;
 use crate::user_list::ListedEntry;
 use crate::user_list::feature::Users;
