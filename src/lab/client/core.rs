@@ -49,6 +49,8 @@ struct Open {
     branch: String,
     flow: Option<FlowId>,
     was_repeated: bool,
+    /// Meanwhile a request of the gateway has come over another connection, such as one that a new owner has opened.
+    was_overtaken: bool,
     waiter: oneshot::Sender<Completion>,
 }
 
@@ -144,7 +146,17 @@ impl Core {
         let (cseq, message) = self.dialog.request(&self.options, &path, method, body);
         let via = message.headers.fields("Via").map(str::to_owned).collect();
         let (waiter, answer) = oneshot::channel();
-        self.open.push(Open { cseq, method, service, via, branch, flow: None, was_repeated: false, waiter });
+        self.open.push(Open {
+            cseq,
+            method,
+            service,
+            via,
+            branch,
+            flow: None,
+            was_repeated: false,
+            was_overtaken: false,
+            waiter,
+        });
         Some(Ready { cseq, message, answer })
     }
 
@@ -154,13 +166,30 @@ impl Core {
         let branch = existing.and_then(|at| self.completed.remove(at)).map(|s| s.branch).unwrap_or_default();
         let via = message.headers.fields("Via").map(str::to_owned).collect();
         let (waiter, answer) = oneshot::channel();
-        self.open.push(Open { cseq, method, service, via, branch, flow: None, was_repeated: true, waiter });
+        self.open.push(Open {
+            cseq,
+            method,
+            service,
+            via,
+            branch,
+            flow: None,
+            was_repeated: true,
+            was_overtaken: false,
+            waiter,
+        });
         Ready { cseq, message: message.clone(), answer }
     }
 
     pub fn sent_on(&mut self, cseq: u32, flow: FlowId) {
         if let Some(open) = self.open.iter_mut().find(|o| o.cseq == cseq) {
             open.flow = Some(flow);
+        }
+    }
+
+    /// A request of the gateway has come over this connection.
+    pub fn received_on(&mut self, flow: FlowId) {
+        for open in &mut self.open {
+            open.was_overtaken |= open.flow != Some(flow);
         }
     }
 
@@ -408,7 +437,7 @@ impl Core {
                         .push(Violation::WrongDevice { expected: self.options.line.clone(), got: call.device.clone() });
                 }
                 let is_known = self.view.call(&call.call).is_some() || self.view.has_ended(&call.call);
-                if is_known && !open.was_repeated && !self.may_be_overtaken(&state.front_end) {
+                if is_known && !open.was_repeated && !open.was_overtaken && !self.may_be_overtaken(&state.front_end) {
                     violations.push(Violation::EventBeforeOutcome { call: call.call.clone() });
                 }
                 if self.placed.len() >= PLACED_MAX {

@@ -31,6 +31,7 @@ impl Core {
         if self.flow.is_none() {
             self.flow = Some(flow);
         }
+        self.received_on(flow);
         if self.is_over || !self.dialog.owns(&message.headers, violations) {
             reaction.replies.push(reply(481, "Call Leg/Transaction Does Not Exist"));
             return;

@@ -241,12 +241,19 @@ impl FakeGateway {
 
     /// Sends an event on the newest dialog, with the next CSeq or another.
     pub async fn event(&self, cseq: Option<u32>, body: impl Into<Bytes>) {
-        let (out, message) = {
-            let mut state = self.state();
-            let call_id = state.dialogs.keys().next_back().expect("a dialog").clone();
-            state.info(&call_id, cseq, body.into())
-        };
+        let (out, message) = self.info(cseq, body.into());
         out.send(message.to_bytes()).await.expect("the connection stands");
+    }
+
+    /// An event for a connection of the test's own.
+    pub fn unsent_event(&self, beginning: &str) -> Bytes {
+        self.info(None, sample(beginning)).1.to_bytes()
+    }
+
+    fn info(&self, cseq: Option<u32>, body: Bytes) -> (Outbox, Message) {
+        let mut state = self.state();
+        let call_id = state.dialogs.keys().next_back().expect("a dialog").clone();
+        state.info(&call_id, cseq, body)
     }
 
     pub async fn sample_event(&self, beginning: &str) {
@@ -254,11 +261,7 @@ impl FakeGateway {
     }
 
     pub async fn bye(&self) {
-        let (out, mut message) = {
-            let mut state = self.state();
-            let call_id = state.dialogs.keys().next_back().expect("a dialog").clone();
-            state.info(&call_id, None, Bytes::new())
-        };
+        let (out, mut message) = self.info(None, Bytes::new());
         let uri = message.request_uri().expect("a request").to_owned();
         message.start = Message::request("BYE", uri).start;
         let cseq = message.headers.cseq().expect("CSeq").number;

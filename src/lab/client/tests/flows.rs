@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use tokio::io::{AsyncWriteExt, duplex};
+
 use super::*;
 use crate::client::{FLOWS_MAX, Phase, Spread, Unanswered};
 
@@ -111,6 +113,23 @@ async fn a_lost_request_is_repeated_unchanged_where_that_is_wanted() {
     let (first, second) = (&received[4], &received[5]);
     assert_eq!((first.0, second.0), (1, 2));
     assert_eq!(first.1.to_bytes(), second.1.to_bytes());
+    assert_eq!(rig.user.violations(), []);
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_event_over_a_gateways_own_connection_may_overtake_an_answer() {
+    let rig = Rig::signed_in().await;
+    rig.gateway.set_silent(true);
+    let (user, before) = (rig.user.clone(), rig.gateway.received().len());
+    let pending = tokio::spawn(async move { user.make_call("tel:+14255550202").await });
+    rig.gateway.until(|all| (all.len() > before).then_some(())).await;
+
+    let (accepted, mut opened) = duplex(4096);
+    rig.front_end.accept(accepted);
+    opened.write_all(&rig.gateway.unsent_event("D04")).await.expect("the connection stands");
+    rig.user.until(Duration::from_secs(1), |view| view.call("4720").map(drop)).await.expect("it shows the call");
+    rig.gateway.answer_late();
+    pending.await.expect("no panic").expect("answered");
     assert_eq!(rig.user.violations(), []);
 }
 
