@@ -15,22 +15,23 @@ async fn sign_in_without_address(site: &Site) -> String {
 }
 
 #[test]
-fn only_a_search_for_an_address_finds_a_generated_one() {
+fn a_search_finds_a_name_but_no_part_of_a_generated_address() {
     run(async {
         let site = Site::open("").await;
         sign_in_without_address(&site).await;
         let user = site.get("users?like=roth").await["users"][0]["user"].as_str().unwrap().to_owned();
         assert!(user.ends_with("@lyncpin.invalid"), "{user}");
 
-        for (search, list, finding) in [
-            ("users?like=", "users", user.as_str()),
-            ("sessions?like=", "sessions", &user),
-            ("history?kind=session&like=", "entries", &user),
-            ("directory?search=", "entries", "roth"),
-        ] {
-            let found = async |text: &str| site.get(&format!("{search}{text}")).await[list].clone();
-            WAIT_FOR_API.until_async(search, async || found(finding).await[0].is_object()).await;
-            assert_eq!(found("ali").await, json!([]), "{search}");
+        let of_addresses =
+            [("users?like=", "users"), ("sessions?like=", "sessions"), ("history?kind=session&like=", "entries")];
+        let found =
+            async |(search, list): (&str, &str), text: &str| site.get(&format!("{search}{text}")).await[list].clone();
+        for route in of_addresses.into_iter().chain([("directory?search=", "entries")]) {
+            WAIT_FOR_API.until_async(route.0, async || found(route, "roth+ben").await[0].is_object()).await;
+            assert_eq!(found(route, "ali").await, json!([]), "{route:?}");
+        }
+        for route in of_addresses {
+            assert!(found(route, &user).await[0].is_object(), "{route:?}");
         }
     });
 }

@@ -79,9 +79,9 @@ pub(crate) enum Action {
     Check(Check),
     /// Send a test mail from this node to the recipients of alerts.
     TestMail,
-    /// List the sessions of all nodes, optionally only those whose user, line or phone contains a text.
+    /// List the sessions of all nodes, optionally only those whose user, name, line or phone contains a text.
     Sessions {
-        /// Part of a user, a line or a phone.
+        /// Part of a user, a name, a line or a phone.
         like: Option<String>,
         /// Maximum number of sessions to list.
         #[arg(long, default_value_t = 100)]

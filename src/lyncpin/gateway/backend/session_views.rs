@@ -1,12 +1,12 @@
 //! Sessions as administrators see them: searched, sorted, and with names out of the phone book.
 
 use std::cell::LazyCell;
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::ops::Deref;
 
 use lyncpin_core::numbers::device::is_address;
 use lyncpin_core::people::generated_address::{any_text_has, is_generated};
-use lyncpin_core::people::phone_book::{PhoneBook, sort_key};
+use lyncpin_core::people::phone_book::{PhoneBook, Search, sort_key};
 use lyncpin_core::session::Session;
 use lyncpin_core::session::call::Call;
 use lyncpin_core::sort_order::{SortOrder, first_page};
@@ -57,11 +57,16 @@ impl NodeBackend {
         order: Option<SortOrder<SessionColumn>>,
         max: usize,
     ) -> (Vec<SessionView>, usize) {
-        let like = like.to_ascii_lowercase();
+        let (words, like) = (Search::new(like), like.to_ascii_lowercase());
         let records = &self.node.records;
         let book = self.features.users.list.phone_book_at_hand();
         let sessions = self.features.users.states.sessions(records);
-        let found = sessions.iter().filter(|(_, session)| any_text_has(&session.searched, &like));
+        // The phone book finds departments too, but is faster than a look at each name.
+        let candidates = LazyCell::new(|| HashSet::<u64>::from_iter(book.users_like(&words)));
+        let has_name = |session: &SessionSummary| {
+            candidates.contains(&session.user) && book.name_of(&session.sip).is_some_and(|name| words.finds_name(name))
+        };
+        let found = sessions.iter().filter(|(_, session)| any_text_has(&session.searched, &like) || has_name(session));
         let names = LazyCell::new(|| HashMap::from_iter(book.user_places()));
         let places = found.map(|(key, session)| {
             (order.map(|order| order.place(self.session_key(key, session, order.column, &names))), &session.sip, key)

@@ -46,7 +46,7 @@ pub enum SessionColumn {
 #[derive(Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 struct Parameters {
-    /// Part of a user, a device or a line.
+    /// Part of a user, a name, a device or a line.
     #[serde(default)]
     #[param(default = "")]
     like: String,
@@ -81,7 +81,7 @@ async fn sessions(
         let search = Search::new(&parameters.like, by.role);
         let found = NodeBackend::of(backend)
             .map(|own| own.listed_sessions(&parameters.like, parameters.sort, search.limit(max)));
-        search.visible(found.unwrap_or_default(), &["user", "device", "line"], max)
+        search.visible(found.unwrap_or_default(), &["user", "name", "device", "line"], max)
     };
     let found = state.scans.run(state.backend(), find).await;
     match found {
