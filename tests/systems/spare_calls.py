@@ -32,6 +32,9 @@ class Site(SpareOffice):
     def teams_shows(self, *phones: str) -> None:
         has("Teams shows who is in a call", self.tenant.in_call.copy, {f"{phone}@contoso.com" for phone in phones})
 
+    def links_up(self, node: int) -> int:
+        return sum(link["state"] == "up" for link in self.admin("GET", "links", node=node))
+
     def has_ended_between(self, caller: str, earliest: float, latest: float) -> None:
         self.has_one_record(caller, "answered", is_estimated=True)
         for kind in ("ended", "completed"):
@@ -150,6 +153,9 @@ def reset(site: Site) -> None:
     system.pause(True)
     stopped = time.time()
     site.teams_shows()
+    # A node that has not noticed the silence would date the call at the reset.
+    for node in site.nodes:
+        has(f"node {node} has lost a link", partial(site.links_up, node), 1)
     system.primary.ask("kill")
     system.start_primary()
     site.has_ended_between(lost, before, stopped)
